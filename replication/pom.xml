@@ -115,8 +115,8 @@
                                     <goal>mutationCoverage</goal>
                                 </goals>
                                 <configuration>
-                                    <targetClasses>*.replica.Lost*,*.RecordRecovery*</targetClasses>
-                                    <targetTests>*.quorum.replica.*Test</targetTests>
+                                    <targetClasses>*.ReplicaTrust,*.LossAssessment,*.CorruptRecords,*.LostKeys*,*.RecordRecovery*</targetClasses>
+                                    <targetTests>*.quorum.replica.*Test,*.ReplicaTrustTest,*.Lost*Test,*.AntiEntropyTest</targetTests>
                                     <mutationThreshold>85</mutationThreshold>
                                     <reportsDirectory>target/mutations/losses</reportsDirectory>
                                 </configuration>

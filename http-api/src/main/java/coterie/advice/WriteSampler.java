@@ -262,4 +262,9 @@ public final class WriteSampler implements KeyValueStore {
     public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
         store.range(request, listener);
     }
+
+    @Override
+    public void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone) {
+        store.dropLostRanges(bucket, timeoutNanos, onDone);
+    }
 }

@@ -4,6 +4,7 @@ import coterie.http.admin.RepairStatus;
 import coterie.replication.api.LagReport;
 import coterie.replication.api.Losses;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
@@ -93,9 +94,9 @@ public final class FakeRepairStatus implements RepairStatus {
     }
 
     @Override
-    public void acceptLosses(long timeoutNanos, Consumer<Boolean> listener) {
+    public void acceptLosses(long timeoutNanos, Consumer<LossAcceptance.Result> listener) {
         boolean hadLoss = scrub.lost().count() > 0;
         scrub = ScrubStatus.NONE;
-        listener.accept(hadLoss);
+        listener.accept(hadLoss ? LossAcceptance.Result.ACCEPTED : LossAcceptance.Result.NO_LOSS);
     }
 }

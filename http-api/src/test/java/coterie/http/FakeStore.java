@@ -386,4 +386,9 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
             throw new IllegalStateException("the fake store never renews its incarnation");
         }
     }
+
+    @Override
+    public void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone) {
+        onDone.run();
+    }
 }

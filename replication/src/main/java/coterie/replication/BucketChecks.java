@@ -124,7 +124,7 @@ final class BucketChecks implements MemberReportService.CheckHandler {
                                 reply.accept(engine.isStopped() ? NO : RETRY);
                             } else if (page.entries().isEmpty()
                                     && page.resumeAfter() == null
-                                    && !mayHaveHints(shard.context())) {
+                                    && !mayHaveUnseenKeys(shard.context(), keys)) {
                                 checkEmpty(bucket, partition + 1, reply);
                             } else {
                                 reply.accept(NO);
@@ -132,8 +132,9 @@ final class BucketChecks implements MemberReportService.CheckHandler {
                         }));
     }
 
-    private static boolean mayHaveHints(ShardContext shard) {
-        return shard.rings().metadata().supports(ClusterVersion.V0_7)
-                && !shard.engine().hintBacklogs().isEmpty();
+    private static boolean mayHaveUnseenKeys(ShardContext shard, KeyRange keys) {
+        return shard.trust().stateOf(keys.partition(), keys.bucket()).mayBeLost()
+                || (shard.rings().metadata().supports(ClusterVersion.V0_7)
+                        && !shard.engine().hintBacklogs().isEmpty());
     }
 }

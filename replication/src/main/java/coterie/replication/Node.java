@@ -205,7 +205,13 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                         shardMap.shards());
         ShardContext context =
                 new ShardContext(
-                        this, settings, dependencies, new Rings(metadata), budget, shardIndex);
+                        this,
+                        settings,
+                        dependencies,
+                        new Rings(metadata),
+                        budget,
+                        partitionsOf(shardIndex),
+                        shardIndex);
         return new Shard(dependencies, context, partitionsOf(shardIndex), shardMap.shards());
     }
 
@@ -506,7 +512,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      */
     public boolean isVerified() {
         return isRollbackCheckDone()
-                && shards.stream().allMatch(shard -> shard.antiEntropy().isVerified());
+                && shards.stream().allMatch(shard -> shard.context().trust().isVerified());
     }
 
     @Override

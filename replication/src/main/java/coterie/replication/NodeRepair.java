@@ -153,10 +153,10 @@ public final class NodeRepair {
     }
 
     /** See {@link LossAcceptance}. The listener is called on a shard's mailbox. */
-    public void acceptLosses(long timeoutNanos, Consumer<Boolean> listener) {
+    public void acceptLosses(long timeoutNanos, Consumer<LossAcceptance.Result> listener) {
         shards.first()
                 .post(() ->
-                        new LossAcceptance(shards.first().context(), timeoutNanos, listener)
+                        new LossAcceptance(shards.first().context(), null, timeoutNanos, listener)
                                 .start());
     }
 }

@@ -11,6 +11,8 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
@@ -61,5 +63,21 @@ record OrdinaryKeyRouter(
         if (collectionSupport.checkSupported(listener)) {
             shard.post(() -> shard.coordinator().range(request, listener));
         }
+    }
+
+    @Override
+    public void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone) {
+        Shard shard = shards.first();
+        // An older release would accept the losses of all buckets.
+        shard.post(
+                cluster.metadata().supports(ClusterVersion.V0_7)
+                        ? () ->
+                                new LossAcceptance(
+                                                shard.context(),
+                                                bucket,
+                                                timeoutNanos,
+                                                _ -> onDone.run())
+                                        .start()
+                        : onDone);
     }
 }

@@ -1,11 +1,12 @@
 package coterie.replication;
 
 import coterie.replication.api.Lag;
+import coterie.replication.api.StrongStatus;
 import coterie.replication.feed.FeedIndexer;
 import coterie.replication.feed.FeedReplica;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.quorum.Coordinator;
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.repair.AntiEntropy;
@@ -61,7 +62,7 @@ public final class Shard {
     private final TombstoneCollector tombstoneCollector;
     private final RepairResponder repairResponder;
     private final Scrub scrub;
-    private final LostWritesTracker lostWritesTracker;
+    private final CorruptRecords corruptRecords;
     private final int shardCount;
     private final ExpiryLoop expiry;
     private final Transfers transfers;
@@ -84,33 +85,32 @@ public final class Shard {
         dependencies.engine().setRegionCount(context.rings().readRing().regions().size());
         DroppedHintRepair droppedHintRepair = new DroppedHintRepair(context);
         this.shardCount = shardCount;
-        this.lostWritesTracker = new LostWritesTracker(context, droppedHintRepair);
+        this.corruptRecords = new CorruptRecords(context, droppedHintRepair);
         PrunedContextEntries prunedEntries = new PrunedContextEntries();
-        this.replica = new Replica(context, lostWritesTracker);
+        this.replica = new Replica(context, corruptRecords);
         this.coordinator = new Coordinator(context, replica, prunedEntries);
         this.strongShard = new StrongShard(context, partitions);
         this.epochFilter = new EpochFilter(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
 
         RepairContext repair =
-                new RepairContext(context, lostWritesTracker, new TreeRebuilder(context));
+                new RepairContext(context, corruptRecords, new TreeRebuilder(context));
         this.antiEntropy = new AntiEntropy(repair, droppedHintRepair, partitions);
         this.ordinaryLag = new OrdinaryLag(context, antiEntropy);
-        this.replicaCountRaiser = new ReplicaCountRaiser(context, antiEntropy, partitions);
+        this.replicaCountRaiser = new ReplicaCountRaiser(repair, antiEntropy, partitions);
         this.tombstoneCollector =
                 new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
         this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
         this.scrub =
                 new Scrub(
                         context,
-                        lostWritesTracker,
+                        corruptRecords,
                         strongShard::repairCorruptRegister,
                         strongShard.lostRegisters());
         this.expiry = ExpiryLoop.forOrdinaryKeys(context);
         this.transfers = new Transfers(repair, partitions);
         this.reporting = new MemberReportService(context, dependencies.mailbox());
-        this.feeds =
-                new FeedReplica(context, lostWritesTracker, strongShard, partitions, shardCount);
+        this.feeds = new FeedReplica(context, strongShard, partitions, shardCount);
         this.indexer = new FeedIndexer(context);
     }
 
@@ -135,6 +135,7 @@ public final class Shard {
      * @param metadata must not be older than the current metadata
      */
     public void adopt(ClusterMetadata metadata) {
+        ClusterMetadata before = context.rings().metadata();
         if (!context.rings().adopt(metadata)) {
             strongShard.onMetadataChanged();
         } else {
@@ -149,6 +150,7 @@ public final class Shard {
             epochFilter.onRingChanged();
             hintDelivery.onRingChanged();
         }
+        context.trust().onMetadataChanged(before);
         replicaCountRaiser.reconcile();
         expiry.startIfSupported();
         indexer.reconcile();
@@ -176,14 +178,7 @@ public final class Shard {
             case ReadRange range -> replica.serveRangeRead(from, range);
             case PeerRequest.Probe probe ->
                     context.reply(from, new PeerReply.Ack(probe.id(), context.epoch()));
-            case PeerRequest.AcceptLoss accept ->
-                    context.reply(
-                            from,
-                            new PeerReply.LossAccepted(
-                                    accept.id(),
-                                    context.epoch(),
-                                    shardCount,
-                                    lostWritesTracker.acceptLosses()));
+            case PeerRequest.AcceptLoss accept -> acceptLoss(from, accept);
             case PeerRequest.IsCopied query ->
                     context.reply(
                             from,
@@ -197,6 +192,23 @@ public final class Shard {
             case RegisterRequest<?> register -> strongShard.serve(from, register);
             case RepairRequest<?> repair -> repairResponder.serve(from, repair);
         }
+    }
+
+    private void acceptLoss(NodeId from, PeerRequest.AcceptLoss request) {
+        StrongStatus strong = strongShard.status();
+        PeerReply reply =
+                new PeerReply.LossAccepted(
+                        request.id(),
+                        context.epoch(),
+                        shardCount,
+                        corruptRecords.losses().count() > 0,
+                        strong.lostPartitions() > 0 || strongShard.lostRegisters().count() > 0,
+                        strong.learningPartitions() > 0 || strong.unrepairedKeys() > 0);
+        // A drop deletes the lost keys that it can list.
+        if (request.bucket() == null) {
+            corruptRecords.acceptLoss();
+        }
+        context.trust().acceptLoss(request.bucket(), () -> context.reply(from, reply));
     }
 
     /** Handles the reply to a request that this shard sent. */
@@ -220,7 +232,7 @@ public final class Shard {
 
     void reportLag(Consumer<Lag> lags) {
         ordinaryLag.report(lags);
-        coordinator.reportLag(lags);
+
         strongShard.reportLag(lags);
     }
 

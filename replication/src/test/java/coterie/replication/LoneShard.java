@@ -171,6 +171,12 @@ public final class LoneShard {
         var dependencies =
                 new ShardDependencies(Runnable::run, context.environment(), engine, _ -> {});
         return new ShardContext(
-                fixture.n1().node(), settings, dependencies, context.rings(), context.budget(), 0);
+                fixture.n1().node(),
+                settings,
+                dependencies,
+                context.rings(),
+                context.budget(),
+                List.of(),
+                0);
     }
 }

@@ -1,6 +1,6 @@
 package coterie.replication;
 
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.repair.CommonRecords;
 import coterie.replication.repair.RepairContext;
 import coterie.replication.repair.TreeRebuilder;
@@ -99,11 +99,11 @@ public final class ShardFixture {
 
         /** A context for repair sessions that the test starts itself. */
         public RepairContext newRepairContext() {
-            return new RepairContext(context(), lostWritesTracker(), new TreeRebuilder(context()));
+            return new RepairContext(context(), corruptRecords(), new TreeRebuilder(context()));
         }
 
-        public LostWritesTracker lostWritesTracker() {
-            return new LostWritesTracker(context(), new DroppedHintRepair(context()));
+        public CorruptRecords corruptRecords() {
+            return new CorruptRecords(context(), new DroppedHintRepair(context()));
         }
     }
 
@@ -165,6 +165,7 @@ public final class ShardFixture {
                         dependencies,
                         new Rings(node.metadata()),
                         new BackgroundBudget(dependencies.environment(), budgetBytesPerSecond, 1),
+                        ring.partitioner().all(),
                         0);
         return new FixtureNode(
                 node, new Shard(dependencies, context, ring.partitioner().all(), 1), engine);

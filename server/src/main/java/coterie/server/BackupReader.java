@@ -185,8 +185,7 @@ public final class BackupReader implements AutoCloseable {
     }
 
     private void addIfLostRange(PendingRepair row) {
-        LossMarker marker = LossMarker.ofPeer(row.peer());
-        if (marker == LossMarker.SINGLE_COPIES || marker == LossMarker.ALL_COPIES) {
+        if (LossMarker.lostN(row) > 0) {
             lostRanges.add(row.partition().value());
         }
     }

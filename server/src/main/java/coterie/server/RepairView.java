@@ -4,6 +4,7 @@ import coterie.http.admin.RepairStatus;
 import coterie.replication.Node;
 import coterie.replication.api.LagReport;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
@@ -69,7 +70,7 @@ final class RepairView implements RepairStatus {
     public SortedSet<PendingRepair> pendingRepairs() {
         SortedSet<PendingRepair> pending = new TreeSet<>();
         engines.forEach(engine -> pending.addAll(engine.pendingRepairs().keySet()));
-        pending.removeIf(repair -> !repair.isRepairable());
+
         return pending;
     }
 
@@ -159,7 +160,7 @@ final class RepairView implements RepairStatus {
     }
 
     @Override
-    public void acceptLosses(long timeoutNanos, Consumer<Boolean> listener) {
+    public void acceptLosses(long timeoutNanos, Consumer<LossAcceptance.Result> listener) {
         node.repair().acceptLosses(timeoutNanos, listener);
     }
 }

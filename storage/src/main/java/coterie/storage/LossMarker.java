@@ -1,8 +1,11 @@
 package coterie.storage;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,10 +17,16 @@ public enum LossMarker {
     KEYS("--lost-keys"),
     /** Records with unknown keys are gone, and the other replicas may still have them. */
     LOCAL_COPIES("--lost-local-copies"),
-    /** Records with unknown keys are gone, and some may have had N = 1. */
+    /** Records with unknown keys are gone, and the shard had some with N = 1. */
     SINGLE_COPIES("--lost-single-copies"),
+    /** Records with unknown keys are gone, and so is the knowledge of whether any had N = 1. */
+    UNKNOWN_COPIES("--lost-unknown-copies"),
+    /** Records with unknown keys are gone from the first replicas, whose number ends the name. */
+    FIRST_COPIES("--lost-first-copies-"),
     /** Records with unknown keys are gone from every replica. */
-    ALL_COPIES("--lost-all-copies");
+    ALL_COPIES("--lost-all-copies"),
+    /** The markers of earlier commits do not apply to the bucket whose hash ends the name. */
+    EXCLUDED_BUCKET("--lost-except-");
 
     private final String peerName;
 
@@ -27,24 +36,58 @@ public enum LossMarker {
 
     /** The row that marks the partition. */
     public PendingRepair in(PartitionId partition) {
-        return new PendingRepair(partition, new NodeId(peerName), PendingRepair.Reason.LOSS_MARKER);
+        return in(partition, "");
+    }
+
+    private PendingRepair in(PartitionId partition, String suffix) {
+        return new PendingRepair(
+                partition, new NodeId(peerName + suffix), PendingRepair.Reason.LOSS_MARKER);
+    }
+
+    /** The row for a partition that has lost keys with this or a lower N. */
+    public static PendingRepair upTo(int n, PartitionId partition) {
+        return n == StoredRecord.MAX_REPLICA_COUNT
+                ? ALL_COPIES.in(partition)
+                : FIRST_COPIES.in(partition, Integer.toString(n));
+    }
+
+    public static PendingRepair excluding(String bucket, PartitionId partition) {
+        long hash = UUID.nameUUIDFromBytes(bucket.getBytes(UTF_8)).getLeastSignificantBits();
+        return EXCLUDED_BUCKET.in(partition, Long.toHexString(hash));
+    }
+
+    /** The largest N whose keys the row declares lost, or 0. */
+    public static int lostN(PendingRepair row) {
+        String name = row.peer().value();
+        return switch (ofPeer(row.peer())) {
+            case SINGLE_COPIES -> 1;
+            case FIRST_COPIES -> name.charAt(name.length() - 1) - '0';
+            case ALL_COPIES -> StoredRecord.MAX_REPLICA_COUNT;
+            case null, default -> 0;
+        };
     }
 
     /** Returns null for the peer of an ordinary pending repair. */
     public static @Nullable LossMarker ofPeer(NodeId peer) {
         for (LossMarker marker : values()) {
-            if (marker.peerName.equals(peer.value())) {
+            if (peer.value().startsWith(marker.peerName)) {
                 return marker;
             }
         }
         return null;
     }
 
-    /** The rows for a partition that has just lost records whose keys are unknown. */
+    /**
+     * The rows for a partition that has just lost records whose keys are unknown.
+     *
+     * @param isCertain whether a shard that is not known to have had single copies had none
+     */
     public static List<PendingRepair> forUnknownKeys(
-            PartitionId partition, boolean hadSingleCopies) {
-        return hadSingleCopies
-                ? List.of(LOCAL_COPIES.in(partition), SINGLE_COPIES.in(partition))
-                : List.of(LOCAL_COPIES.in(partition));
+            PartitionId partition, boolean hadSingleCopies, boolean isCertain) {
+        return !hadSingleCopies && isCertain
+                ? List.of(LOCAL_COPIES.in(partition))
+                : List.of(
+                        LOCAL_COPIES.in(partition),
+                        (hadSingleCopies ? SINGLE_COPIES : UNKNOWN_COPIES).in(partition));
     }
 }

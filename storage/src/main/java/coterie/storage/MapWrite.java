@@ -121,7 +121,9 @@ public record MapWrite(
 
     @Override
     public Change apply(RecordLookup current, DotSource dotSource) {
-        if (needsMissedEntries(current.siblings())) {
+        // An update of a lost map would hide the loss.
+        if ((current.isLost() && readSiblings.context().isEmpty())
+                || needsMissedEntries(current.siblings())) {
             return Change.VersionMismatch.VERSION_MISMATCH;
         }
         if (readSiblings

@@ -43,9 +43,4 @@ public record PendingRepair(PartitionId partition, NodeId peer, Reason reason)
     public int compareTo(PendingRepair other) {
         return ORDER.compare(this, other);
     }
-
-    /** Whether repair ends it. The marker of a certain loss waits for an operator instead. */
-    public boolean isRepairable() {
-        return reason != Reason.LOSS_MARKER || LossMarker.ofPeer(peer) == LossMarker.LOCAL_COPIES;
-    }
 }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
             "Gives up data that is PERMANENTLY lost, and resumes its keys.",
             "The ordinary keys and ranges that 'status' names as lost then read as absent. Writing"
                     + " or deleting such a key ends its loss without this command.",
-            "In a cluster with strong keys, those that have lost most replicas continue from the"
+            "Nothing else changes unless strong keys have lost most replicas. They continue from the"
                     + " newest remaining copy. Their last writes may be lost,"
                     + " recent transactions may be partially applied, and locks may be granted again."
                     + " DynamoDB indexes are rebuilt, and change feeds start again. Every"
@@ -58,7 +58,7 @@ public final class AcceptLossCommand implements Subcommand {
         try (StandardOutput console = new StandardOutput()) {
             console.line("accepted; 'status' shows the partitions that remain to be fetched");
         }
-        // Only a cluster with strong keys begins a new epoch.
+        // Only a loss of strong keys begins a new epoch.
         if (accepted.epoch() != epoch) {
             System.err.print(CONSEQUENCES);
         }

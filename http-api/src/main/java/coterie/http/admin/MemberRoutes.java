@@ -16,6 +16,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
+import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -214,10 +215,7 @@ public final class MemberRoutes {
                 });
     }
 
-    /**
-     * Makes strong keys that have lost too many replicas available again, with the state of the
-     * remaining replicas.
-     */
+    /** Gives up the lost data that the members report. */
     public void acceptLoss(HttpExchange exchange, RequestTarget target) {
         byte[] parameter =
                 target.parseAllowedParameters(Set.of("epoch")).getOrDefault("epoch", new byte[0]);
@@ -230,35 +228,44 @@ public final class MemberRoutes {
         }
         Command.AcceptLoss accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        Consumer<ClusterMetadata> acceptOrdinary =
-                state ->
-                        repair.acceptLosses(
-                                timeoutNanos,
-                                hadLoss ->
-                                        exchange.runOnEventLoop(() ->
-                                                respondToAcceptance(exchange, state, hadLoss)));
+        Consumer<LossAcceptance.Result> onResult =
+                result -> exchange.runOnEventLoop(() -> finishAcceptance(exchange, accept, result));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
                     rejectBody(body, "accept-loss");
-                    ClusterMetadata state = cluster.metadata();
-                    // Only strong keys need the metadata log, which also rejects a wrong epoch.
-                    if (state.strong().isInUse()
-                            || !accept.at().equals(state.membership().epoch())) {
-                        proposer.propose(
-                                exchange, accept, timeoutNanos, "every key", acceptOrdinary);
-                    } else {
+                    Epoch current = cluster.metadata().membership().epoch();
+                    if (accept.at().equals(current)) {
                         exchange.telemetry()
-                                .auditProposal(accept, () -> acceptOrdinary.accept(state));
+                                .auditProposal(
+                                        accept, () -> repair.acceptLosses(timeoutNanos, onResult));
+                    } else {
+                        exchange.sendProblem(
+                                Problem.of(
+                                        ProblemCode.CONFLICT,
+                                        "the epoch is "
+                                                + current
+                                                + ", not "
+                                                + accept.at()
+                                                + "; check the status again"));
                     }
                 });
     }
 
-    private static void respondToAcceptance(
-            HttpExchange exchange, ClusterMetadata state, boolean hadLoss) {
-        if (hadLoss || state.strong().isInUse()) {
-            exchange.sendJson(202, Map.of("epoch", state.membership().epoch().value()));
+    private void finishAcceptance(
+            HttpExchange exchange, Command.AcceptLoss accept, LossAcceptance.Result result) {
+        Consumer<Epoch> respond = epoch -> exchange.sendJson(202, Map.of("epoch", epoch.value()));
+        if (result == LossAcceptance.Result.STRONG_KEYS_REMAIN) {
+            proposer.propose(
+                    exchange,
+                    accept,
+                    HeaderValues.timeoutNanos(exchange.headers()),
+                    "every key",
+                    state -> respond.accept(state.membership().epoch()));
+        } else if (result == LossAcceptance.Result.ACCEPTED
+                || cluster.metadata().strong().isInUse()) {
+            respond.accept(accept.at());
         } else {
             exchange.sendProblem(
                     Problem.of(

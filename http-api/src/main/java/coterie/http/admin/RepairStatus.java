@@ -2,6 +2,7 @@ package coterie.http.admin;
 
 import coterie.replication.api.LagReport;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
@@ -45,7 +46,7 @@ public interface RepairStatus {
      * Gives up the lost ordinary keys and ranges of all members that respond. The listener is
      * called once, on any thread, with whether there were any.
      */
-    void acceptLosses(long timeoutNanos, Consumer<Boolean> listener);
+    void acceptLosses(long timeoutNanos, Consumer<LossAcceptance.Result> listener);
 
     /** The current rate limit of background work. */
     long backgroundBytesPerSecond();

@@ -29,4 +29,9 @@ public interface KeyValueStore {
 
     /** Reads a range of keys from their primaries. */
     void range(RangeRequest request, Consumer<RangeOutcome> listener);
+
+    /**
+     * Tries to give up what a bucket has in lost ranges, because all its keys are being deleted.
+     */
+    void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone);
 }

@@ -1,6 +1,5 @@
 package coterie.replication.feed;
 
-import coterie.replication.quorum.replica.LostWritesTracker;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.RegisterRowDecoder;
 import coterie.replication.strong.StrongShard;
@@ -30,7 +29,7 @@ public final class FeedReplica {
     private static final long STAMP_PAUSE_NANOS = 10_000_000L;
 
     private final ShardContext shard;
-    private final LostWritesTracker lostWritesTracker;
+
     private final StrongShard strongShard;
     private final List<PartitionId> partitions;
     private final int shardCount;
@@ -44,12 +43,11 @@ public final class FeedReplica {
      */
     public FeedReplica(
             ShardContext shard,
-            LostWritesTracker lostWritesTracker,
             StrongShard strongShard,
             List<PartitionId> partitions,
             int shardCount) {
         this.shard = shard;
-        this.lostWritesTracker = lostWritesTracker;
+
         this.strongShard = strongShard;
         this.partitions = partitions;
         this.shardCount = shardCount;
@@ -132,8 +130,9 @@ public final class FeedReplica {
                             .contains(shard.self())
                     && !(filter.forRegisters()
                             ? strongShard.isCompleteReplicaOf(partition)
-                            : lostWritesTracker.countsForStrictRead(
-                                    partition, filter.bucket(), n, n / 2 + 1))) {
+                            : shard.trust()
+                                    .countsForStrictRead(
+                                            partition, filter.bucket(), n, n / 2 + 1))) {
                 return false;
             }
         }

@@ -4,7 +4,6 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
-import coterie.replication.api.Lag;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
@@ -304,10 +303,6 @@ public final class Coordinator {
                 listener ->
                         listener.accept(
                                 new PeerReply.Refused(request.id(), shard.epoch(), reason)));
-    }
-
-    public void reportLag(Consumer<Lag> lags) {
-        hintWriter.reportLag(lags);
     }
 
     /** Whether this forwarded write has been received before. */

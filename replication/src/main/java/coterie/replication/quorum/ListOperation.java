@@ -206,7 +206,7 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
         if (group.streams.stream().noneMatch(KeyStream::isAwaitingPage)) {
             Map<NodeId, Boolean> responses = group.responses();
             coverage = coverage.and(group.plan.coverageOf(responses));
-            if (!group.plan.canSucceedWith(responses)) {
+            if (!group.plan.canSucceedWith(responses) || group.hasLostData()) {
                 finish(group.quorumNotMet());
             }
         }

@@ -71,7 +71,24 @@ public sealed interface PrefixDelete {
 
         @Override
         public void list(Consumer<ListOutcome> listener) {
-            store.list(page.overlapping(), outcome -> listener.accept(ignoringExtraKeys(outcome)));
+            list(page.prefix().length == 0 && page.after() == null, listener);
+        }
+
+        private void list(boolean dropsLostRanges, Consumer<ListOutcome> listener) {
+            store.list(
+                    page.overlapping(),
+                    outcome -> {
+                        if (dropsLostRanges
+                                && outcome instanceof Failure.QuorumNotMet failure
+                                && failure.hasLostData()) {
+                            store.dropLostRanges(
+                                    page.bucket(),
+                                    page.timeoutNanos(),
+                                    () -> list(false, listener));
+                        } else {
+                            listener.accept(ignoringExtraKeys(outcome));
+                        }
+                    });
         }
 
         /** A partial listing of all replicas only has too many keys, which does no harm here. */
@@ -136,6 +153,10 @@ public sealed interface PrefixDelete {
                             case ReadOutcome.Read read -> requireNonNull(read.shortfall());
                             case Failure other -> other;
                         };
+                if (failure instanceof Failure.QuorumNotMet notMet && notMet.hasLostData()) {
+                    deleteLostKey();
+                    return;
+                }
                 coverage =
                         coverage.and(
                                 failure instanceof Failure.QuorumNotMet notMet
@@ -152,6 +173,8 @@ public sealed interface PrefixDelete {
                             switch (outcome) {
                                 case ReadOutcome.Read read ->
                                         write(read, coverage.and(read.coverage()));
+                                case Failure.QuorumNotMet failure when failure.hasLostData() ->
+                                        deleteLostKey();
                                 case Failure failure -> listener.accept(new Failed(failure, false));
                             }
                         });
@@ -161,6 +184,19 @@ public sealed interface PrefixDelete {
                 store.get(
                         new GetRequest(key, null, page.n(), r, page.kind(), nanos).overlapping(),
                         next);
+            }
+
+            private void deleteLostKey() {
+                store.put(
+                        new PutRequest(
+                                key,
+                                TOMBSTONE,
+                                null,
+                                page.n(),
+                                w,
+                                page.kind(),
+                                remainingNanos.getAsLong()),
+                        outcome -> listener.accept(outcomeOf(outcome, coverage)));
             }
 
             private void write(ReadOutcome.Read read, Coverage total) {
@@ -178,6 +214,8 @@ public sealed interface PrefixDelete {
 
         private static Outcome outcomeOf(WriteOutcome outcome, Coverage coverage) {
             return switch (outcome) {
+                case WriteOutcome.Written written when written.isPartial() ->
+                        new Done(true, coverage.and(Coverage.PARTIAL));
                 case WriteOutcome.Written _, WriteOutcome.NotTouched _ -> new Done(true, coverage);
                 case WriteOutcome.Rejected rejected -> new Rejected(rejected.reason());
                 case Failure failure -> new Failed(failure, true);

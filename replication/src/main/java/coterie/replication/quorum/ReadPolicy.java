@@ -81,9 +81,9 @@ record ReadPolicy(
                 return Verdict.WAIT;
             }
         }
-        boolean hasSucceeded =
-                progress == QuorumProgress.MET && !lacksContext && !hasFoundOnlyLoss(replies);
-        return hasSucceeded || !purpose.needsQuorum() ? Verdict.RESPOND : Verdict.FAIL;
+        boolean hasEnough =
+                (progress == QuorumProgress.MET && !lacksContext) || !purpose.needsQuorum();
+        return hasEnough && !hasFoundOnlyLoss(replies) ? Verdict.RESPOND : Verdict.FAIL;
     }
 
     /**

@@ -8,7 +8,9 @@ enum ReadPurpose {
     /** A session's write replaces it. */
     REPLACE_IN_SESSION,
 
-    /** Any other write replaces it, or merges it. */
+    /** A map's update merges it. */
+    MERGE,
+    /** Any other write replaces it. */
     REPLACE,
 
     /** Like {@link #REPLACE}, but the write needs only a map's expiry markers. */
@@ -24,6 +26,6 @@ enum ReadPurpose {
 
     /** Otherwise a lost key reads as absent, so that a write can replace it. */
     boolean failsOnLoss() {
-        return this == RETURN;
+        return this == RETURN || this == MERGE;
     }
 }

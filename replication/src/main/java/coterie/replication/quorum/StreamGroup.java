@@ -38,6 +38,12 @@ final class StreamGroup {
         round = round.withState(Target.primary(node), state);
     }
 
+    /** The other replicas cannot make up for a lost range. */
+    boolean hasLostData() {
+        return plan.replicas().stream()
+                .anyMatch(node -> round.stateOf(node) == ReplicaState.DATA_LOST);
+    }
+
     /** The replicas whose pages have arrived, and whether each is verified. */
     Map<NodeId, Boolean> responses() {
         Map<NodeId, Boolean> responses = new TreeMap<>();

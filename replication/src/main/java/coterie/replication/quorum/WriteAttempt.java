@@ -14,6 +14,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
 import coterie.ring.Target;
 import coterie.storage.Change;
 import coterie.storage.CoordinatedWrite;
@@ -88,7 +89,7 @@ final class WriteAttempt {
     void start() {
         switch (request.action()) {
             case KeyWrite.Store(Value value) -> put(value);
-            case KeyWrite.UpdateMap(MapUpdate update) -> updateMap(update);
+            case KeyWrite.UpdateMap(MapUpdate update) -> unlessLost(() -> updateMap(update));
             case KeyWrite.Restore restore -> restore(restore);
             case KeyWrite.StoreTouched(Siblings siblings) ->
                     newOperation().start(new Merge.Touch(toRecord(siblings)), siblings);
@@ -162,6 +163,29 @@ final class WriteAttempt {
         } else {
             writeMap(update, Siblings.NONE);
         }
+    }
+
+    /** A map that began again would hide its loss, of which only an earlier replica may know. */
+    private void unlessLost(Runnable update) {
+        Key key = request.key();
+        if (readSiblings != null
+                || (bucket.earlierN().isEmpty()
+                        && !shard.trust()
+                                .stateOf(shard.rings().partitionOf(key), key.bucket(), quorum.n())
+                                .mayBeLost())) {
+            update.run();
+            return;
+        }
+        shard.engine()
+                .read(
+                        key,
+                        local -> {
+                            if (local.siblings().context().isEmpty()) {
+                                readMajority(ReadPurpose.MERGE, _ -> ifStillPrimary(update));
+                            } else {
+                                ifStillPrimary(update);
+                            }
+                        });
     }
 
     private void writeMap(MapUpdate update, Siblings readMarkers) {
@@ -248,7 +272,7 @@ final class WriteAttempt {
     }
 
     private void catchUp() {
-        readMajority(ReadPurpose.REPLACE, this::restartWith);
+        readMajority(ReadPurpose.MERGE, this::restartWith);
     }
 
     /** A write that needs no majority itself continues with fewer replies. */

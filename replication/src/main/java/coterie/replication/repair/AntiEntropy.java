@@ -1,16 +1,14 @@
 package coterie.replication.repair;
 
 import coterie.replication.repair.hint.DroppedHintRepair;
-import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Replicas;
-import coterie.storage.LossMarker;
 import coterie.storage.PendingRepair;
-import coterie.storage.PendingRepairChange;
 import coterie.storage.merkle.TreeQuery;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -60,7 +58,7 @@ public final class AntiEntropy {
     private final DroppedHintRepair droppedHintRepair;
     private long sessionCounter;
     private Set<PartitionPeer> unfinishedPairs = new TreeSet<>();
-    private volatile boolean hasPeers;
+
     private volatile AntiEntropyStatus status = AntiEntropyStatus.NONE;
 
     public AntiEntropy(
@@ -88,7 +86,6 @@ public final class AntiEntropy {
                 }
             }
         }
-        hasPeers = !pairStates.isEmpty();
     }
 
     /**
@@ -100,7 +97,7 @@ public final class AntiEntropy {
         urgentPairs.clear();
         scheduledPairs.clear();
         droppedHintRepair.onRingChanged();
-        repairContext.lostWritesTracker().onRingChanged();
+        shard.trust().onRingChanged();
         if (status.running()) {
             startRound(status.round());
         }
@@ -145,43 +142,14 @@ public final class AntiEntropy {
                                 });
             }
         }
-        repairContext.lostWritesTracker().onRingChanged();
+        shard.trust().onRingChanged();
         retryPendingRepairsPeriodically();
     }
 
-    private static PendingRepair dataLossRepair(PartitionPeer pair) {
-        return new PendingRepair(
-                pair.partition(), pair.peer(), PendingRepair.Reason.POSSIBLE_DATA_LOSS);
-    }
-
-    /**
-     * Durably records a pending repair with every peer if this shard started empty or was rolled
-     * back. It is called periodically, in case the disk write fails.
-     */
-    private void recordDataLossRepairs() {
-        if (shard.engine().mayHaveLostData()) {
-            Set<PendingRepair> repairs = new TreeSet<>();
-            pairStates.keySet().forEach(pair -> repairs.add(dataLossRepair(pair)));
-            for (PartitionId partition : partitions) {
-                List<NodeId> extraWriteReplicas =
-                        shard.placement().extraWriteReplicas(partition).nodes();
-                if (extraWriteReplicas.contains(shard.self())) {
-                    extraWriteReplicas.forEach(peer ->
-                            repairs.add(dataLossRepair(new PartitionPeer(partition, peer))));
-                    repairs.remove(dataLossRepair(new PartitionPeer(partition, shard.self())));
-                }
-            }
-            shard.engine()
-                    .updatePendingRepairs(
-                            new PendingRepairChange.AcknowledgeLostWrites(List.copyOf(repairs)),
-                            this::runPendingRepairs);
-        }
-    }
-
     private void retryPendingRepairsPeriodically() {
-        recordDataLossRepairs();
-        repairContext.lostWritesTracker().reschedulePendingRepairs();
-        repairContext.lostWritesTracker().reviewLosses(partitions);
+        shard.trust().review(this::runPendingRepairs);
+        repairContext.corruptRecords().review();
+        shard.trust().toAssess().forEach(partition -> new LossAssessment(shard, partition).start());
         runPendingRepairs();
         long jitter = shard.environment().random().nextLong(RETRY_NANOS / 4);
         shard.environment().schedule(RETRY_NANOS + jitter, this::retryPendingRepairsPeriodically);
@@ -192,11 +160,9 @@ public final class AntiEntropy {
     }
 
     private void runPendingRepairs() {
-        for (PendingRepair pendingRepair : shard.engine().pendingRepairs().keySet()) {
+        for (PendingRepair pendingRepair : shard.trust().comparisons()) {
             PartitionPeer pair = new PartitionPeer(pendingRepair.partition(), pendingRepair.peer());
-            if (pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS
-                    && pairStates.containsKey(pair)
-                    && shard.isResponsive(pair.peer())) {
+            if (pairStates.containsKey(pair) && shard.isResponsive(pair.peer())) {
                 urgentPairs.add(pair);
             }
         }
@@ -343,7 +309,7 @@ public final class AntiEntropy {
             stateOf(pair).lastVerifiedSession = result;
             stateOf(pair).verifiedAtMillis = shard.environment().wallMillis() - ageMillis;
             shard.recordEvent(Event.REPAIR_SESSION_VERIFIED);
-            clearPendingRepair(pair, result.verifiedCommit());
+            shard.trust().onCompared(pair.partition(), pair.peer(), result.verifiedCommit());
         } else {
             shard.recordEvent(Event.REPAIR_SESSION_FAILED);
         }
@@ -353,15 +319,6 @@ public final class AntiEntropy {
         }
         admitWaiting();
         startSessions();
-    }
-
-    private void clearPendingRepair(PartitionPeer pair, long commit) {
-        PendingRepair pendingRepair = dataLossRepair(pair);
-        if (shard.engine().pendingRepairs().containsKey(pendingRepair)) {
-            shard.engine()
-                    .updatePendingRepairs(
-                            new PendingRepairChange.MarkRepaired(pendingRepair, commit), () -> {});
-        }
     }
 
     private void markFinished(PartitionPeer pair, RepairSession.Outcome outcome) {
@@ -381,34 +338,13 @@ public final class AntiEntropy {
                         previous.falseRepairs() + newFalseRepairs);
     }
 
-    /**
-     * Marks the shard as possibly having lost data, but keeps its records. Called when the data
-     * directory is older than peers remember it.
-     *
-     * @param onDurable runs once this is recorded on disk, possibly more than once
-     */
+    /** See {@link ReplicaTrust#onRollbackDetected}. */
     public void onRollbackDetected(Runnable onDurable) {
-        Environment.Timer retryTimer =
-                shard.environment().schedule(RETRY_NANOS, () -> onRollbackDetected(onDurable));
-        shard.engine()
-                .updatePendingRepairs(
-                        new PendingRepairChange.RecordRollback(),
-                        () -> {
-                            retryTimer.cancel();
-                            recordDataLossRepairs();
-                            onDurable.run();
-                        });
-    }
-
-    /** Whether no repair from an empty start is pending. Thread-safe. */
-    public boolean isVerified() {
-        boolean hasUnrecordedRepairs = shard.engine().mayHaveLostData() && hasPeers;
-        return !hasUnrecordedRepairs
-                && shard.engine().pendingRepairs().keySet().stream()
-                        .noneMatch(pendingRepair ->
-                                pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS
-                                        || LossMarker.ofPeer(pendingRepair.peer())
-                                                == LossMarker.LOCAL_COPIES);
+        shard.trust()
+                .onRollbackDetected(() -> {
+                    shard.trust().review(this::runPendingRepairs);
+                    onDurable.run();
+                });
     }
 
     /** The progress of the latest round. Thread-safe. */

@@ -1,7 +1,7 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ReplicationOperation;
 import coterie.replication.transport.message.PeerReply;
@@ -29,14 +29,14 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
      */
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
-    private final LostWritesTracker lostWritesTracker;
+    private final CorruptRecords corruptRecords;
     private final NodeId peer;
     private int pendingWrites;
     private long transferredBytes;
 
     KeyRepair(RepairContext repairContext, Key key, NodeId peer, Consumer<Outcome> listener) {
         super(repairContext.shard(), key, TIMEOUT_NANOS, listener);
-        this.lostWritesTracker = repairContext.lostWritesTracker();
+        this.corruptRecords = repairContext.corruptRecords();
         this.peer = peer;
     }
 
@@ -63,7 +63,7 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
             return;
         }
         if (!local.verified()) {
-            lostWritesTracker.recoverRecord(key());
+            corruptRecords.recoverRecord(key());
         }
         Siblings merged;
         try {

@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Operation;
 import coterie.replication.transport.message.PeerReply;
@@ -48,7 +48,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
 
     static final long TIMEOUT_NANOS = 600_000_000_000L;
 
-    private final LostWritesTracker lostWritesTracker;
+    private final CorruptRecords corruptRecords;
     private final CommonRecords commonRecords;
     private final ComparisonScope scope;
     private final HashRange range;
@@ -87,7 +87,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
             ComparisonScope scope,
             Consumer<Result> listener) {
         super(repairContext.shard(), TIMEOUT_NANOS, listener);
-        this.lostWritesTracker = repairContext.lostWritesTracker();
+        this.corruptRecords = repairContext.corruptRecords();
         this.commonRecords = commonRecords;
         this.scope = scope;
         this.maxDifferingKeys =
@@ -204,7 +204,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
                     yield null;
                 }
                 if (!found.record().verified()) {
-                    lostWritesTracker.recoverRecord(key);
+                    corruptRecords.recoverRecord(key);
                 }
                 yield new Version(key, ExpectedVersion.of(key, found.record()).digest());
             }

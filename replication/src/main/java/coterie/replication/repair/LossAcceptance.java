@@ -1,5 +1,7 @@
 package coterie.replication.repair;
 
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerRequest;
@@ -8,17 +10,36 @@ import coterie.ring.PartitionId;
 import coterie.storage.ShardMap;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells every shard of every member to give up its lost keys and ranges. A member that does not
- * respond keeps them, and continues to report them. The result is whether any shard had a loss.
+ * respond keeps them, and continues to report them.
  */
-public final class LossAcceptance extends Operation<Boolean> {
+public final class LossAcceptance extends Operation<LossAcceptance.Result> {
+    public enum Result {
+        NO_LOSS,
+        ACCEPTED,
+        /** The metadata log must accept the rest, which also affects tables, locks and feeds. */
+        STRONG_KEYS_REMAIN
+    }
+
+    private final @Nullable String bucket;
     private int pendingCalls;
     private boolean hadLoss;
+    private boolean hasLostStrongKeys;
+    private boolean lacksStrongKeys;
 
-    public LossAcceptance(ShardContext shard, long timeoutNanos, Consumer<Boolean> listener) {
+    /**
+     * @param bucket a bucket that is being dropped, or null for all losses
+     */
+    public LossAcceptance(
+            ShardContext shard,
+            @Nullable String bucket,
+            long timeoutNanos,
+            Consumer<Result> listener) {
         super(shard, timeoutNanos, listener);
+        this.bucket = bucket;
     }
 
     public void start() {
@@ -34,27 +55,44 @@ public final class LossAcceptance extends Operation<Boolean> {
     private void send(NodeId member, List<PartitionId> remaining) {
         if (remaining.isEmpty()) {
             if (--pendingCalls == 0) {
-                finish(hadLoss);
+                finish(result());
             }
             return;
         }
         call(
                 member,
-                id -> new PeerRequest.AcceptLoss(id, shard().epoch(), remaining.getFirst()),
+                id -> new PeerRequest.AcceptLoss(id, shard().epoch(), remaining.getFirst(), bucket),
                 reply -> {
                     hadLoss |= reply.hadLoss();
+                    hasLostStrongKeys |= reply.hasLostStrongKeys();
+                    lacksStrongKeys |= reply.lacksStrongKeys();
                     ShardMap shards = new ShardMap(reply.shardCount());
                     send(member, shards.withoutShardOf(remaining.getFirst(), remaining));
                 },
                 _ -> send(member, List.of()));
     }
 
-    /** Continues, because accepting the loss of strong keys begins an epoch. */
+    /**
+     * Strong keys that may yet be repaired are given up only if the operator can mean nothing else.
+     * Older releases do not report theirs.
+     */
+    private Result result() {
+        ClusterMetadata metadata = shard().rings().metadata();
+        if (metadata.strong().isInUse()
+                && (hasLostStrongKeys
+                        || (lacksStrongKeys && !hadLoss)
+                        || !metadata.supports(ClusterVersion.V0_7))) {
+            return Result.STRONG_KEYS_REMAIN;
+        }
+        return hadLoss ? Result.ACCEPTED : Result.NO_LOSS;
+    }
+
+    /** Continues, because an acceptance lets a waiting ring change proceed. */
     @Override
     protected void onRingChanged() {}
 
     @Override
     protected void onDeadline() {
-        finish(hadLoss);
+        finish(result());
     }
 }

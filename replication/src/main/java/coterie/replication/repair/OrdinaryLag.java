@@ -6,7 +6,6 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintBacklog;
-import coterie.storage.PendingRepair;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -29,7 +28,7 @@ public final class OrdinaryLag {
     private final ShardContext shard;
     private final AntiEntropy antiEntropy;
     private final Map<PartitionPeer, Long> uncomparedSinceNanos = new TreeMap<>();
-    private final Map<PendingRepair, Long> pendingSinceNanos = new TreeMap<>();
+    private final Map<NodeId, Long> pendingSinceNanos = new TreeMap<>();
 
     /** Only a comparison that begins later counts. */
     private final Map<PartitionId, Long> requiredAtNanos = new TreeMap<>();
@@ -117,18 +116,14 @@ public final class OrdinaryLag {
             lags.accept(new Lag(hints.target().value(), Lag.Kind.RECORDED, Math.max(0, millis)));
         }
         // A pending repair has no stored time, so it ages from its first report.
-        Set<PendingRepair> repairs = shard.engine().pendingRepairs().keySet();
-        pendingSinceNanos.keySet().retainAll(repairs);
-        for (PendingRepair repair : repairs) {
-            if (!repair.isRepairable()) {
-                continue;
-            }
-            long since = pendingSinceNanos.computeIfAbsent(repair, _ -> nowNanos);
-            NodeId target =
-                    repair.reason() == PendingRepair.Reason.MISSED_HINT
-                            ? repair.peer()
-                            : shard.self();
-            lags.accept(Lag.ofNanos(target, Lag.Kind.RECORDED, nowNanos - since));
+        Set<NodeId> lagging = shard.trust().laggingMembers();
+        pendingSinceNanos.keySet().retainAll(lagging);
+        for (NodeId member : lagging) {
+            long since = pendingSinceNanos.computeIfAbsent(member, _ -> nowNanos);
+            lags.accept(Lag.ofNanos(member, Lag.Kind.RECORDED, nowNanos - since));
         }
+        shard.trust()
+                .unrecordedLaggingMembers()
+                .forEach(member -> lags.accept(Lag.ofNanos(member, Lag.Kind.ORDINARY, 0)));
     }
 }

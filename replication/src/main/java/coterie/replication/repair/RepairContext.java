@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.ShardContext;
 import coterie.storage.merkle.TreeShape;
 
@@ -8,11 +8,11 @@ import coterie.storage.merkle.TreeShape;
  * The dependencies that the stages of an anti-entropy repair share.
  *
  * @param shard the shard whose records are compared
- * @param lostWritesTracker is notified of records that cannot be trusted
+ * @param corruptRecords is notified of records that cannot be trusted
  * @param treeRebuilder recomputes trees that do not match their records
  */
 public record RepairContext(
-        ShardContext shard, LostWritesTracker lostWritesTracker, TreeRebuilder treeRebuilder) {
+        ShardContext shard, CorruptRecords corruptRecords, TreeRebuilder treeRebuilder) {
 
     TreeShape treeShape() {
         return treeRebuilder.shape();

@@ -50,7 +50,7 @@ public final class RepairResponder {
         this.shape = repairContext.treeShape();
         this.antiEntropy = antiEntropy;
         this.tombstoneCollector = tombstoneCollector;
-        this.transferSource = new TransferSource(shard, repairContext.lostWritesTracker());
+        this.transferSource = new TransferSource(shard, repairContext.corruptRecords());
     }
 
     public void serve(NodeId from, RepairRequest<?> request) {
@@ -72,10 +72,10 @@ public final class RepairResponder {
                             .serve(fold, reply -> shard.reply(from, reply));
             case RepairRequest.IsWhole query -> {
                 boolean isWhole =
-                        !repairContext
-                                .lostWritesTracker()
-                                .lostRanges()
-                                .lacksRecords(query.partition());
+                        shard.trust().isWhole(query.partition(), query.n())
+                                && !repairContext
+                                        .corruptRecords()
+                                        .hasLostKeysIn(query.partition(), query.n());
                 shard.reply(from, new RepairReply.Verified(query.id(), shard.epoch(), isWhole));
             }
             case RepairRequest.VerifiedWithAll query -> {
@@ -102,8 +102,12 @@ public final class RepairResponder {
         }
         if (request instanceof RepairRequest.TreeNode
                 && isTakingOver(from, request.partition())
-                && repairContext.lostWritesTracker().mustKeep(request.partition())) {
+                && repairContext.corruptRecords().mustKeep(request.partition())) {
             return Reason.DATA_LOST;
+        }
+        if (request instanceof RepairRequest.IsWhole
+                && repairContext.corruptRecords().isRecovering(request.partition())) {
+            return Reason.OVERLOADED; // asked again once the recovery has decided
         }
         return isValid(from, request) ? null : Reason.MISDIRECTED;
     }
@@ -114,7 +118,8 @@ public final class RepairResponder {
         Replicas after = shard.placement().extraWriteReplicas(partition);
         return shard.placement().isBuildingNewReplicas()
                 && after.position(peer) < before.position(peer)
-                && after.position(shard.self()) > before.position(shard.self());
+                && (after.position(shard.self()) > before.position(shard.self())
+                        || (!before.contains(peer) && shard.placement().isInOtherRegion(peer)));
     }
 
     private boolean isValid(NodeId from, RepairRequest<?> request) {
@@ -240,7 +245,7 @@ public final class RepairResponder {
                                                 >= leaves.minReplicaCount()) {
                                     versions.add(ExpectedVersion.of(entry.key(), found.record()));
                                 } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
-                                    repairContext.lostWritesTracker().recoverRecord(entry.key());
+                                    repairContext.corruptRecords().recoverRecord(entry.key());
                                 }
                             }
                             PeerReply reply =

@@ -11,7 +11,6 @@ import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.PendingRepair;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.LeafSpan;
 import java.util.ArrayDeque;
@@ -225,12 +224,7 @@ public final class RepairSession {
      */
     private boolean canBulkCopy() {
         ShardContext shard = repairContext.shard();
-        PendingRepair pendingRepair =
-                new PendingRepair(
-                        commonRecords.partition(),
-                        commonRecords.peer(),
-                        PendingRepair.Reason.POSSIBLE_DATA_LOSS);
-        return shard.engine().pendingRepairs().containsKey(pendingRepair)
+        return shard.trust().hasRecordedComparison(commonRecords.partition(), commonRecords.peer())
                 && !shard.rings().topology().isChanging();
     }
 

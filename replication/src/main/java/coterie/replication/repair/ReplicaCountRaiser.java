@@ -3,6 +3,7 @@ package coterie.replication.repair;
 import coterie.replication.api.QuorumChange;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
@@ -51,6 +52,7 @@ public final class ReplicaCountRaiser {
     private static final long POLL_NANOS = 500_000_000L;
 
     private final ShardContext shard;
+    private final CorruptRecords corruptRecords;
     private final AntiEntropy antiEntropy;
     private final List<PartitionId> partitions;
     private final JobQueue<Pass, Boolean> jobs;
@@ -114,8 +116,9 @@ public final class ReplicaCountRaiser {
     }
 
     public ReplicaCountRaiser(
-            ShardContext shard, AntiEntropy antiEntropy, List<PartitionId> partitions) {
-        this.shard = shard;
+            RepairContext repair, AntiEntropy antiEntropy, List<PartitionId> partitions) {
+        this.shard = repair.shard();
+        this.corruptRecords = repair.corruptRecords();
         this.antiEntropy = antiEntropy;
         this.partitions = partitions;
         this.jobs =
@@ -177,7 +180,7 @@ public final class ReplicaCountRaiser {
         // A shard that is being refilled may still receive records of the earlier n.
         if (!hasWork(pass)
                 || (pass.plan.isFinal
-                        && !(shard.isRollbackCheckDone() && antiEntropy.isVerified()))) {
+                        && !(shard.isRollbackCheckDone() && shard.trust().isVerified()))) {
             onEnded.accept(false);
             return;
         }
@@ -246,7 +249,10 @@ public final class ReplicaCountRaiser {
         List<Scan.Entry> entries = new ArrayList<>();
         List<Key> keys = new ArrayList<>();
         for (RangeEntry<RecordLookup> entry : page.entries()) {
-            if (entry instanceof RangeEntry.Stored(Key key, RecordLookup.Found found)) {
+            if (entry instanceof RangeEntry.Stored(Key key, RecordLookup lookup)
+                    && lookup.isLost()) {
+                corruptRecords.recoverRecord(key);
+            } else if (entry instanceof RangeEntry.Stored(Key key, RecordLookup.Found found)) {
                 entries.add(new Scan.Entry(key, found));
                 if (pass.plan.goal.raises(found.record().replicaCount())) {
                     keys.add(key);
@@ -310,7 +316,9 @@ public final class ReplicaCountRaiser {
                 && pass.isDone()
                 && pass.plan.isFinal
                 && pass.plan.epoch.equals(query.epoch())
-                && pass.plan.goal.change.checkId() == query.checkId();
+                && pass.plan.goal.change.checkId() == query.checkId()
+                && (pass.plan.goal.lowestN() == pass.plan.goal.n
+                        || !corruptRecords.mustKeep(query.bucket()));
     }
 
     /** Adds, for each bucket, the partitions whose keys may still lack replicas. */

@@ -1,7 +1,7 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Losses;
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
@@ -49,7 +49,7 @@ public final class Scrub {
     private static final long CHECKSUM_RETRY_NANOS = 10 * SECOND_NANOS;
 
     private final ShardContext shard;
-    private final LostWritesTracker lostWritesTracker;
+    private final CorruptRecords corruptRecords;
     private final CorruptKeys corruptRegisters;
     private final CorruptKeys lostRegisters;
 
@@ -74,12 +74,12 @@ public final class Scrub {
      */
     public Scrub(
             ShardContext shard,
-            LostWritesTracker lostWritesTracker,
+            CorruptRecords corruptRecords,
             Consumer<Key> repairRegister,
             CorruptKeys lostRegisters) {
         this.lostRegisters = lostRegisters;
         this.shard = shard;
-        this.lostWritesTracker = lostWritesTracker;
+        this.corruptRecords = corruptRecords;
         this.corruptRegisters =
                 new CorruptKeys(
                         shard.environment(),
@@ -202,8 +202,8 @@ public final class Scrub {
         private void repair(ShardTable table, Key key) {
             shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
             if (table == ShardTable.RECORDS) {
-                lostWritesTracker.recoverRecord(key);
-                untracked += lostWritesTracker.track(key) ? 0 : 1;
+                corruptRecords.recoverRecord(key);
+                untracked += corruptRecords.track(key) ? 0 : 1;
             } else if (table == ShardTable.REGISTERS) {
                 untracked += corruptRegisters.add(key) ? 0 : 1;
             }
@@ -255,12 +255,10 @@ public final class Scrub {
                 passes,
                 current.rows(),
                 current.corrupt(),
-                current.untracked()
-                        + corruptRegisters.count()
-                        + lostWritesTracker.corruptRecords().count(),
+                current.untracked() + corruptRegisters.count() + corruptRecords.unrepairedCount(),
                 finishedAtMillis,
                 shard.engine().hasAllChecksums(),
-                lostWritesTracker
+                corruptRecords
                         .losses()
                         .plus(
                                 new Losses(

@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.ReplicaPlacement;
 import coterie.replication.shard.ShardContext;
@@ -38,11 +38,11 @@ final class TransferSource {
     private static final long LOOKUP_COST_BYTES = 128;
 
     private final ShardContext shard;
-    private final LostWritesTracker lostWritesTracker;
+    private final CorruptRecords corruptRecords;
 
-    TransferSource(ShardContext shard, LostWritesTracker lostWritesTracker) {
+    TransferSource(ShardContext shard, CorruptRecords corruptRecords) {
         this.shard = shard;
-        this.lostWritesTracker = lostWritesTracker;
+        this.corruptRecords = corruptRecords;
     }
 
     /**
@@ -155,7 +155,7 @@ final class TransferSource {
                 }
                 records.add(new RepairReply.RecordCopy(entry.key(), record.toReplicated()));
             } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
-                lostWritesTracker.recoverRecord(entry.key());
+                corruptRecords.recoverRecord(entry.key());
             }
             last = entry.key();
         }

@@ -4,6 +4,7 @@ import coterie.replication.api.Health;
 import coterie.replication.api.LagReport;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
+import coterie.replication.shard.ReplicaTrust;
 import coterie.ring.NodeId;
 import coterie.storage.PendingRepair;
 import java.util.Collection;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /** The facts in one member's report that the verdict depends on. */
 public interface MemberSafety {
@@ -59,16 +59,8 @@ public interface MemberSafety {
     /** Derives {@link #unverified} from a member's pending repairs. Both levels are sorted. */
     static Map<String, Set<Integer>> unverifiedBy(NodeId self, Collection<PendingRepair> repairs) {
         Map<String, Set<Integer>> partitions = new TreeMap<>();
-        for (PendingRepair repair : repairs) {
-            NodeId target =
-                    switch (repair.reason()) {
-                        case MISSED_HINT -> repair.peer();
-                        case POSSIBLE_DATA_LOSS, LOSS_MARKER -> self;
-                    };
-            partitions
-                    .computeIfAbsent(target.value(), _ -> new TreeSet<>())
-                    .add(repair.partition().value());
-        }
+        ReplicaTrust.unverified(self, repairs)
+                .forEach((member, ids) -> partitions.put(member.value(), ids));
         return partitions;
     }
 }

@@ -72,6 +72,11 @@ public final class CorruptKeys {
         return names;
     }
 
+    public boolean mayHaveAnyIn(String bucket) {
+        return keys.size() == CAPACITY
+                || keys.stream().anyMatch(key -> key.bucket().equals(bucket));
+    }
+
     public boolean contains(Key key) {
         return keys.contains(key);
     }

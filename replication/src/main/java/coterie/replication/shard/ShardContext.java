@@ -9,8 +9,10 @@ import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.storage.StorageEngine;
 import coterie.storage.version.Value;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
@@ -33,6 +35,7 @@ public final class ShardContext {
     private final ShardDependencies dependencies;
     private final Rings rings;
     private final ReplicaPlacement placement;
+    private final ReplicaTrust trust;
     private final PeerMonitor peers;
     private final PauseDetector pauses;
     private final PendingCalls pendingCalls;
@@ -52,12 +55,14 @@ public final class ShardContext {
             ShardDependencies dependencies,
             Rings rings,
             BackgroundBudget budget,
+            List<PartitionId> partitions,
             int shardIndex) {
         this.node = node;
         this.settings = settings;
         this.dependencies = dependencies;
         this.rings = rings;
         this.placement = new ReplicaPlacement(node.self(), rings);
+        this.trust = new ReplicaTrust(node, dependencies.engine(), rings, partitions);
         this.peers = new PeerMonitor(node, this);
         this.pauses = new PauseDetector(dependencies.environment(), dependencies.events());
         this.pendingCalls = new PendingCalls(dependencies.environment(), peers, shardIndex);
@@ -135,6 +140,10 @@ public final class ShardContext {
     /** The requests to other nodes that await a reply. */
     public PendingCalls pendingCalls() {
         return pendingCalls;
+    }
+
+    public ReplicaTrust trust() {
+        return trust;
     }
 
     public PeerMonitor peers() {

@@ -69,13 +69,13 @@ class AntiEntropyTest {
         compareWith(N2);
         n1.reject(N2, reason);
         assertThat(isVerifiedWith(N2)).isFalse();
-        assertThat(antiEntropy.isVerified()).isFalse();
+        assertThat(n1.context.trust().isVerified()).isFalse();
 
         antiEntropy.onPeerReachable();
         n1.settle();
         replyWithRoot(N2, true);
         assertThat(isVerifiedWith(N2)).isTrue();
-        assertThat(antiEntropy.isVerified()).isTrue();
+        assertThat(n1.context.trust().isVerified()).isTrue();
     }
 
     @Test
@@ -140,13 +140,16 @@ class AntiEntropyTest {
 
     @Test
     void rollbackIsRecordedDespiteAFailedCommit() {
+        antiEntropy.start();
+        n1.settle();
         List<Boolean> verifiedWhenDurable = new ArrayList<>();
         n1.failNextCommit();
-        antiEntropy.onRollbackDetected(() -> verifiedWhenDurable.add(antiEntropy.isVerified()));
+        antiEntropy.onRollbackDetected(
+                () -> verifiedWhenDurable.add(n1.context.trust().isVerified()));
         n1.fixture.advanceMillis(3 * AntiEntropy.RETRY_NANOS / 1_000_000);
 
         assertThat(verifiedWhenDurable).containsExactly(false);
-        assertThat(n1.pendingRepairs()).extracting(PendingRepair::peer).isEqualTo(PEERS);
+        assertThat(n1.pendingRepairs()).extracting(PendingRepair::peer).hasSameElementsAs(PEERS);
     }
 
     @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
 import coterie.replication.repair.hint.HintDelivery;
-import coterie.replication.repair.hint.HintWriter;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.transport.message.PeerReply;
@@ -185,8 +184,9 @@ class RepairLimitsTest {
         storeHintsWithFailingDisk(fixture, keys);
         assertThat(fixture.count(Event.HINT_NOT_STORED)).isEqualTo(1);
 
-        fixture.advanceMillis(HintWriter.RECORD_REPAIR_TIMEOUT_NANOS / 1_000_000);
-        assertThat(fixture.n1().engine().pendingRepairs()).as("after a retry").hasSize(1);
+        fixture.n1().context().trust().review(() -> {});
+        fixture.advanceMillis(1_000);
+        assertThat(fixture.n1().context().trust().missedWrites()).as("after a retry").hasSize(1);
 
         storeHintWithOneFailedSync(fixture, keys.getFirst());
         assertThat(fixture.count(Event.HINT_NOT_STORED))

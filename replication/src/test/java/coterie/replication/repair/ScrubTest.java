@@ -33,7 +33,7 @@ class ScrubTest {
         Scrub scrub =
                 new Scrub(
                         fixture.n1().context(),
-                        fixture.n1().lostWritesTracker(),
+                        fixture.n1().corruptRecords(),
                         _ -> {},
                         new CorruptKeys(fixture.n1().context().environment(), (_, _) -> {}));
         simulateSecond(fixture, requestsPerSecond);

@@ -6,9 +6,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.Losses;
@@ -19,6 +22,8 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.quorum.PrefixDelete;
+import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.ScrubStatus;
 import coterie.replication.shard.CorruptKeys;
 import coterie.replication.testkit.ScriptedCluster;
@@ -28,6 +33,8 @@ import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
 import coterie.storage.ShardTable;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
@@ -127,6 +134,8 @@ class LostDataTest {
 
     private static String describe(Object outcome) {
         return switch (outcome) {
+            case ListOutcome.Listed listed -> listed.keys().size() + " keys";
+            case WriteOutcome.Written _ -> "written";
             case ReadOutcome.Read read -> read.siblings().isAbsent() ? "absent" : "found";
             case Failure.QuorumNotMet failure when failure.hasLostData() -> "lost";
             default -> outcome.toString();
@@ -162,11 +171,13 @@ class LostDataTest {
         cluster.advanceMillis(1_000);
     }
 
+    private LossAcceptance.Result requestAcceptance() {
+        return await(
+                done -> cluster.node(nodes.getLast()).repair().acceptLosses(TIMEOUT_NANOS, done));
+    }
+
     private void acceptLoss() {
-        Boolean hadLoss =
-                await(done ->
-                        cluster.node(nodes.getLast()).repair().acceptLosses(TIMEOUT_NANOS, done));
-        assertThat(hadLoss).isTrue();
+        assertThat(requestAcceptance()).isEqualTo(LossAcceptance.Result.ACCEPTED);
         assertNoLossRemains();
     }
 
@@ -246,6 +257,172 @@ class LostDataTest {
         assertThat(get(n)).isEqualTo("absent");
     }
 
+    private void setN(String bucket, int n, boolean endsAtOnce) {
+        BucketProperties defaults = BucketProperties.DEFAULT;
+        cluster.applyMetadata(
+                new Command.SetBucket(
+                        bucket,
+                        new BucketProperties(
+                                n,
+                                defaults.r(),
+                                defaults.w(),
+                                defaults.kind(),
+                                defaults.conflict()),
+                        endsAtOnce));
+        cluster.advanceMillis(5_000);
+    }
+
+    private static ListRequest listing(String bucket, String prefix) {
+        return new ListRequest(bucket, prefix.getBytes(UTF_8), null, 10, TIMEOUT_NANOS);
+    }
+
+    private String list(String bucket) {
+        ListOutcome outcome = await(done -> store().list(listing(bucket, ""), done));
+        return describe(outcome);
+    }
+
+    private String increment() {
+        KeyWrite update =
+                new KeyWrite.UpdateMap(
+                        new MapUpdate(
+                                List.of(MapEntry.counter("c", "", 1)),
+                                List.of(),
+                                List.of(),
+                                1_000));
+        WriteOutcome outcome =
+                await(done ->
+                        store().put(
+                                        new PutRequest(
+                                                        KEY,
+                                                        VALUE,
+                                                        null,
+                                                        null,
+                                                        null,
+                                                        null,
+                                                        TIMEOUT_NANOS)
+                                                .withAction(update),
+                                        done));
+        return describe(outcome);
+    }
+
+    private String deleteByPrefix(String prefix) {
+        PrefixDelete delete =
+                new PrefixDelete.Ordinary(
+                        store(), cluster.node(owner), () -> 0, listing("b@", prefix), null);
+        ListOutcome outcome = await(delete::list);
+        if (outcome instanceof ListOutcome.Listed listed) {
+            for (byte[] key : listed.keys()) {
+                PrefixDelete.Outcome deleted =
+                        await(done ->
+                                delete.delete(
+                                        Key.of("b@", key), Coverage.COMPLETE, TIMEOUT_NANOS, done));
+                assertThat(deleted).isInstanceOf(PrefixDelete.Done.class);
+            }
+        }
+        return describe(outcome);
+    }
+
+    private void lose(String what, int n) throws IOException {
+        setN("b@", n, true);
+        switch (what) {
+            case "key" -> loseKey(n);
+            case "range" -> loseRow(n, n);
+            default -> {
+                put(KEY, VALUE, n, Quorum.Kind.STRICT);
+                loseShards(n);
+            }
+        }
+    }
+
+    private void loseShards(int damagedNodes) {
+        for (String node : nodes.subList(0, damagedNodes)) {
+            cluster.stop(node);
+            cluster.restoreDirectory(
+                    node,
+                    new ScriptedCluster.DirectoryCopy(
+                            new SimulatedDisk(), cluster.copyDirectory(node).runHistory()));
+            cluster.disk(node).setHasRunBefore();
+        }
+        nodes.subList(0, damagedNodes).forEach(cluster::start);
+        cluster.advanceMillis(15_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"key, 1", "key, 2", "key, 3", "range, 1", "range, 2", "shard, 1", "shard, 3"})
+    void lossOutlastsAnIncrementAndARaisedNButNotADrop(String what, int n) throws IOException {
+        lose(what, n);
+        assertThat(increment()).isEqualTo("lost");
+
+        setN("b@", 3, false);
+
+        assertThat(increment()).isEqualTo("lost");
+        assertThat(get(KEY, 3, Quorum.Kind.SLOPPY)).isEqualTo("lost");
+        assertThat(list("b@")).isEqualTo(what.equals("key") ? "1 keys" : "lost");
+
+        assertThat(deleteByPrefix("")).endsWith("keys");
+        assertThat(get(KEY, 3, Quorum.Kind.SLOPPY)).isEqualTo("absent");
+        assertThat(list("b@")).isEqualTo("0 keys");
+        assertThat(increment()).isEqualTo("written");
+    }
+
+    @Test
+    void replicaThatKnowsOnlyTheNameOfAKeyRestoresNoRange() {
+        put(KEY, VALUE, 3, Quorum.Kind.STRICT);
+        cluster.corrupt(nodes.getLast(), KEY);
+
+        loseShards(2);
+
+        assertThat(status().lost().partitions()).containsExactly(partition.value());
+    }
+
+    @Test
+    void incrementContinuesFromAnotherReplicaOfACorruptMap() {
+        assertThat(increment()).isEqualTo("written");
+        cluster.advanceMillis(100);
+        cluster.corrupt(nodes.getLast(), KEY);
+
+        assertThat(increment()).isEqualTo("written");
+        assertThat(cluster.readLocal(nodes.getLast(), KEY).siblings().values()).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void lossCoversNoBucketThatHadAnotherCopyEvenIfItsNIsLowered(int n) throws IOException {
+        lose("range", n);
+        assertThat(list("intact")).isEqualTo("0 keys");
+
+        setN("intact", 1, true);
+        restartOwner();
+
+        assertThat(list("intact")).isEqualTo("0 keys");
+        assertThat(deleteByPrefix("c/")).isEqualTo("lost");
+        acceptLoss();
+    }
+
+    @Test
+    void missingShardIsNoLossWhileEveryBucketHasOtherCopies() {
+        put(KEY, VALUE, 3, Quorum.Kind.STRICT);
+
+        loseShards(2);
+
+        assertNoLossRemains();
+        assertThat(get(1)).isEqualTo("found");
+    }
+
+    @Test
+    void acceptanceLeavesIntactStrongKeysAlone() {
+        nodes.forEach(node -> StrongScriptedCluster.registerDisk(cluster, node));
+        cluster.advanceMillis(1_000);
+        StrongScriptedCluster.putOrDelete(cluster, owner, "k", "v");
+        assertThat(requestAcceptance()).isEqualTo(LossAcceptance.Result.NO_LOSS);
+
+        loseKey(1);
+        assertThat(get(1)).isEqualTo("lost");
+        cluster.advanceMillis(2_000);
+
+        acceptLoss();
+    }
+
     @Test
     void oneWholeReplicaRestoresARangeWithoutAnOperator() throws IOException {
         loseRow(3, 2);
@@ -291,6 +468,7 @@ class LostDataTest {
         assertThat(status().lost().strongKeys()).containsExactly("b/k");
         assertThat(status().unrepaired()).isZero();
 
+        assertThat(requestAcceptance()).isEqualTo(LossAcceptance.Result.STRONG_KEYS_REMAIN);
         cluster.applyMetadata(new Command.AcceptLoss(cluster.membership().epoch()));
 
         assertNoLossRemains();

@@ -1,6 +1,7 @@
 package coterie.server.timeline;
 
 import coterie.replication.api.Losses;
+import coterie.replication.shard.ReplicaTrust;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
@@ -47,15 +48,14 @@ final class RepairLines {
     void observeRepairs(List<PendingRepair> repairs) {
         BitSet own = new BitSet();
         missedPartitions.values().forEach(BitSet::clear);
-        for (PendingRepair repair : repairs) {
-            BitSet partitions =
-                    switch (repair.reason()) {
-                        case POSSIBLE_DATA_LOSS, LOSS_MARKER -> own;
-                        case MISSED_HINT ->
-                                missedPartitions.computeIfAbsent(repair.peer(), _ -> new BitSet());
-                    };
-            partitions.set(repair.partition().value());
-        }
+        ReplicaTrust.unverified(self, repairs)
+                .forEach((member, ids) -> {
+                    BitSet partitions =
+                            member.equals(self)
+                                    ? own
+                                    : missedPartitions.computeIfAbsent(member, _ -> new BitSet());
+                    ids.forEach(partitions::set);
+                });
         observe(own, self + " may lack data", "the partitions of " + self + " are verified");
         missedPartitions.forEach((target, partitions) ->
                 observe(

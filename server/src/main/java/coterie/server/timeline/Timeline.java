@@ -8,7 +8,6 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.ShardDependencies;
 import coterie.ring.NodeId;
-import coterie.storage.PendingRepair;
 import coterie.telemetry.Logging;
 import java.nio.file.Path;
 import java.util.List;
@@ -125,7 +124,6 @@ public final class Timeline {
             repair.observeRepairs(
                     shards.stream()
                             .flatMap(shard -> shard.engine().pendingRepairs().keySet().stream())
-                            .filter(PendingRepair::isRepairable)
                             .toList());
             repair.observeLosses(node.repair().scrubStatus().lost());
             states.writeDue();

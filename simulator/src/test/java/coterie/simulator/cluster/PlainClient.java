@@ -516,6 +516,11 @@ final class PlainClient {
         }
 
         @Override
+        public void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone) {
+            store.dropLostRanges(bucket, timeoutNanos, onDone);
+        }
+
+        @Override
         public void readReplica(
                 Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
             store.readReplica(key, member, timeoutNanos, listener);

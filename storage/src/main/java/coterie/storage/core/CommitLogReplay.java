@@ -89,6 +89,15 @@ final class CommitLogReplay {
                 : recoverFrom(storedState);
     }
 
+    /** Records that a shard which has run before has lost all its files. */
+    ShardState recoverMissingShard() throws IOException {
+        ShardState empty = recover();
+        logger.log(
+                System.Logger.Level.ERROR,
+                "the shard's files are missing; it will repair from the other replicas");
+        return commit(empty, true);
+    }
+
     /** Replays the entries after a state that the caller has checked. */
     ShardState recoverFrom(ShardState storedState) throws IOException {
         if (storedState.isCleanShutdown()) {
@@ -262,7 +271,10 @@ final class CommitLogReplay {
                                     null));
             for (PartitionId partition : partitioner.all()) {
                 for (PendingRepair marker :
-                        LossMarker.forUnknownKeys(partition, commitLog.hasSingleCopyRecords())) {
+                        LossMarker.forUnknownKeys(
+                                partition,
+                                commitLog.hasSingleCopyRecords(),
+                                commitLog.markAtStart() != null)) {
                     memtable.put(
                             ShardTable.PENDING_REPAIRS,
                             RowKeys.pendingRepair(marker),

@@ -84,8 +84,14 @@ public final class Engine implements StorageEngine {
      * The persistent resources of a shard.
      *
      * @param isSuspect whether all rows must be checked before the shard opens
+     * @param hasRunBefore whether the node has, so that an empty shard is not a new one
      */
-    public record Disk(SortedTables tables, SegmentStore log, DiskSpace space, boolean isSuspect) {}
+    public record Disk(
+            SortedTables tables,
+            SegmentStore log,
+            DiskSpace space,
+            boolean isSuspect,
+            boolean hasRunBefore) {}
 
     private Engine(
             Disk disk,
@@ -112,7 +118,10 @@ public final class Engine implements StorageEngine {
                         memtableBytes,
                         hash,
                         runtime.logger());
-        ShardState recoveredState = replay.recover();
+        ShardState recoveredState =
+                disk.hasRunBefore() && tables.readState() == null
+                        ? replay.recoverMissingShard()
+                        : replay.recover();
         recoveredCommitNumber = replay.reachedCommitNumber(recoveredState);
         dotSequence = new DotSequence(recoveredState, runId, runtime.random());
         ShardTrees trees =

@@ -80,6 +80,9 @@ public final class Salvage {
     private @Nullable ShardState storedState;
     private boolean isStateVerified;
 
+    /** Otherwise the marker of an earlier loss may be gone. */
+    private boolean hasKeptTables;
+
     private Salvage(
             Shard shard,
             DamagedTables damaged,
@@ -124,6 +127,7 @@ public final class Salvage {
         damaged.forEachRow(ShardTable.SHARD, this::onStateRow);
         ShardState state = stateIfCurrent(released);
         if (state != null) {
+            hasKeptTables = true;
             copyTables();
         } else {
             state =
@@ -270,7 +274,10 @@ public final class Salvage {
         toCompare.addAll(lostRecords);
         for (PartitionId partition : lostRecords) {
             for (PendingRepair marker :
-                    LossMarker.forUnknownKeys(partition, log.hasSingleCopyRecords())) {
+                    LossMarker.forUnknownKeys(
+                            partition,
+                            log.hasSingleCopyRecords(),
+                            log.markAtStart() != null && hasKeptTables)) {
                 copy.put(
                         ShardTable.PENDING_REPAIRS,
                         RowKeys.pendingRepair(marker),

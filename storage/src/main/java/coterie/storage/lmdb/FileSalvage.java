@@ -68,7 +68,7 @@ final class FileSalvage {
                         LmdbTables.open(temporary.resolve("scratch"), shard.settings())) {
             DamagedFile damaged = new DamagedFile(file, skipsBadSectors);
             Engine.Disk target =
-                    new Engine.Disk(copy, SegmentFile.inDirectory(directory), space, false);
+                    new Engine.Disk(copy, SegmentFile.inDirectory(directory), space, false, false);
             Salvage.Result result = Salvage.run(shard, damaged, target, scratch);
             damaged.requireOnlyBadSectorsSkipped();
             return result;

@@ -79,7 +79,10 @@ record LmdbShard(
                                     tables,
                                     SegmentFile.inDirectory(directory),
                                     diskSpace,
-                                    isSuspect),
+                                    isSuspect,
+                                    Files.exists(
+                                            directory.resolveSibling(
+                                                    DataDirectory.RUN_HISTORY_FILE_NAME))),
                             threads,
                             partitioner,
                             settings);

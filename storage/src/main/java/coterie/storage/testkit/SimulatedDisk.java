@@ -69,6 +69,7 @@ public final class SimulatedDisk {
     private final SimulatedLog log = new SimulatedLog(space, device, this::onLogged);
     private final Deque<UndoEntry> undoLog = new ArrayDeque<>();
     private long lastEntryNumber;
+    private boolean hasRunBefore;
     private @Nullable ShardState state;
     private long usedBytes;
     private long endBytes;
@@ -348,7 +349,14 @@ public final class SimulatedDisk {
                 new SimulatedTables(this, settings.mapSize().maxBytes()),
                 log,
                 space.withReserve(settings.reserveBytes()),
-                false);
+                false,
+                hasRunBefore);
+    }
+
+    /** Makes this empty disk stand for the missing directory of a shard whose node has run. */
+    public void setHasRunBefore() {
+        hasRunBefore = true;
+        isDamaged = true;
     }
 
     /** From now on no cursor can be opened. */

@@ -6,11 +6,8 @@ import coterie.replication.shard.PartitionScanner;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.LossMarker;
 import coterie.storage.Merge;
 import coterie.storage.Page;
-import coterie.storage.PendingRepair;
-import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Scan;
@@ -24,6 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -58,16 +56,9 @@ final class LostKeys {
 
     void confirm(Key key) {
         if (!isConfirmed(key)) {
-            mark(shard.rings().partitionOf(key));
+            shard.trust().onKeyLost(key);
         }
         put(key, true);
-    }
-
-    private void mark(PartitionId partition) {
-        shard.engine()
-                .updatePendingRepairs(
-                        new PendingRepairChange.MarkPending(LossMarker.KEYS.in(partition)),
-                        () -> {});
     }
 
     private void put(Key key, boolean isConfirmed) {
@@ -94,20 +85,28 @@ final class LostKeys {
                 Math.max(current.keyCount(), marked().size()),
                 current.keys(),
                 List.of(),
-                List.of());
+                shard.trust().lostPartitions().stream().map(PartitionId::value).toList());
     }
 
-    private List<PartitionId> marked() {
-        return shard.engine().pendingRepairs().keySet().stream()
-                .filter(row -> LossMarker.ofPeer(row.peer()) == LossMarker.KEYS)
-                .map(PendingRepair::partition)
-                .toList();
+    private Set<PartitionId> marked() {
+        return shard.trust().partitionsWithLostKeys().keySet();
     }
 
     private Set<PartitionId> partitionsOfKeys() {
         return keys.keySet().stream()
                 .map(shard.rings()::partitionOf)
                 .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    boolean mayHaveAnyIn(String bucket) {
+        return isScanning
+                || keys.size() == CAPACITY
+                || !partitionsOfKeys().containsAll(marked())
+                || hasAny(key -> key.bucket().equals(bucket));
+    }
+
+    boolean hasAny(Predicate<Key> filter) {
+        return keys.keySet().stream().anyMatch(filter);
     }
 
     boolean hasAnyIn(PartitionId partition) {
@@ -128,9 +127,7 @@ final class LostKeys {
                                 }
                             });
         }
-        Set<PartitionId> unmarked = partitionsOfKeys();
-        marked().forEach(unmarked::remove);
-        unmarked.forEach(this::mark);
+
         scanNext();
     }
 
@@ -161,8 +158,7 @@ final class LostKeys {
         Search(PartitionId partition) {
             this.partition = partition;
             this.accepts = toAccept.remove(partition);
-            this.markedAt =
-                    shard.engine().pendingRepairs().getOrDefault(LossMarker.KEYS.in(partition), 0L);
+            this.markedAt = shard.trust().partitionsWithLostKeys().getOrDefault(partition, 0L);
         }
 
         void start() {
@@ -220,11 +216,7 @@ final class LostKeys {
                 scanNext();
             } else {
                 toAccept.remove(partition);
-                shard.engine()
-                        .updatePendingRepairs(
-                                new PendingRepairChange.MarkRepaired(
-                                        LossMarker.KEYS.in(partition), markedAt),
-                                LostKeys.this::scanNext);
+                shard.trust().onLostKeysEnded(partition, markedAt, LostKeys.this::scanNext);
             }
         }
     }

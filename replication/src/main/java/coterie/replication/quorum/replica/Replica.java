@@ -5,6 +5,7 @@ import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
@@ -18,6 +19,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Change;
+import coterie.storage.KeyRange;
 import coterie.storage.Listing;
 import coterie.storage.Merge;
 import coterie.storage.MergeDelta;
@@ -50,13 +52,13 @@ public final class Replica {
     static final long MAX_PAUSE_MILLIS = 1_000;
 
     private final ShardContext shard;
-    private final LostWritesTracker lostWritesTracker;
+    private final CorruptRecords corruptRecords;
     private final PatchReceiver patches;
 
-    public Replica(ShardContext shard, LostWritesTracker lostWritesTracker) {
+    public Replica(ShardContext shard, CorruptRecords corruptRecords) {
         this.shard = shard;
         this.patches = new PatchReceiver(shard);
-        this.lostWritesTracker = lostWritesTracker;
+        this.corruptRecords = corruptRecords;
     }
 
     public void read(NodeId from, PeerRequest.Read request) {
@@ -89,9 +91,13 @@ public final class Replica {
         int replicaCount =
                 lookup instanceof RecordLookup.Found found ? found.record().replicaCount() : 0;
         boolean verified =
-                lostWritesTracker.checkRecord(request.key(), lookup)
-                        && lostWritesTracker.countsForStrictRead(
-                                request.key(), request.n(), request.r());
+                corruptRecords.checkRecord(request.key(), lookup)
+                        && shard.trust()
+                                .countsForStrictRead(
+                                        shard.rings().partitionOf(request.key()),
+                                        request.key().bucket(),
+                                        request.n(),
+                                        request.r());
         PeerReply.ReadReply reply =
                 new PeerReply.ReadReply(
                         request.id(),
@@ -112,15 +118,18 @@ public final class Replica {
 
     private boolean isInLostRange(PeerRequest.Read request, RecordLookup lookup) {
         return lookup.siblings().context().isEmpty()
-                && lostWritesTracker
-                        .lostRanges()
-                        .isLost(shard.rings().partitionOf(request.key()), request.n());
+                && shard.trust()
+                                .stateOf(
+                                        shard.rings().partitionOf(request.key()),
+                                        request.key().bucket(),
+                                        request.n())
+                        == ReplicaTrust.State.LOST;
     }
 
     /** A page of a lost range could omit keys silently. */
     private boolean rejectIfLost(
-            NodeId from, PeerRequest<?> request, PartitionId partition, int n) {
-        boolean isLost = lostWritesTracker.lostRanges().isLost(partition, n);
+            NodeId from, PeerRequest<?> request, PartitionId partition, String bucket, int n) {
+        boolean isLost = shard.trust().stateOf(partition, bucket, n) == ReplicaTrust.State.LOST;
         if (isLost) {
             shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), Reason.DATA_LOST));
         }
@@ -278,7 +287,7 @@ public final class Replica {
         Quorum readQuorum =
                 QuorumSpec.ofListing(bucket, bucket.r(), bucket.kind())
                         .resolve(shard.placement().listSize(bucket.kind()));
-        if (rejectIfLost(from, request, request.partition(), readQuorum.n())) {
+        if (rejectIfLost(from, request, request.partition(), request.bucket(), readQuorum.n())) {
             return;
         }
         Listing listing =
@@ -306,16 +315,18 @@ public final class Replica {
                                                         shard.epoch(),
                                                         page.entries(),
                                                         page.resumeAfter(),
-                                                        lostWritesTracker.countsForStrictRead(
-                                                                request.partition(),
-                                                                request.bucket(),
-                                                                readQuorum.n(),
-                                                                readQuorum.required()))));
+                                                        shard.trust()
+                                                                .countsForStrictRead(
+                                                                        request.partition(),
+                                                                        request.bucket(),
+                                                                        readQuorum.n(),
+                                                                        readQuorum.required()))));
     }
 
     /** Serves one page of a range read. */
     public void serveRangeRead(NodeId from, ReadRange request) {
-        if (rejectIfLost(from, request, request.fetch().keys().partition(), request.fetch().n())) {
+        KeyRange keys = request.fetch().keys();
+        if (rejectIfLost(from, request, keys.partition(), keys.bucket(), request.fetch().n())) {
             return;
         }
         shard.budget().recordPeerRequest();
@@ -342,8 +353,9 @@ public final class Replica {
     }
 
     private boolean countsForQuorum(RangeFetch fetch) {
-        return lostWritesTracker.countsForStrictRead(
-                fetch.keys().partition(), fetch.keys().bucket(), fetch.n(), fetch.r());
+        return shard.trust()
+                .countsForStrictRead(
+                        fetch.keys().partition(), fetch.keys().bucket(), fetch.n(), fetch.r());
     }
 
     private PeerReply rangeReply(

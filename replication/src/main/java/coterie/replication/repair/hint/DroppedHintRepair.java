@@ -8,7 +8,6 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintBacklog;
 import coterie.storage.PendingRepair;
-import coterie.storage.PendingRepairChange;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -78,7 +77,7 @@ public final class DroppedHintRepair {
     public void checkPendingRepairs() {
         // Reads the repairs before the hints, so that every hint stored before a repair was
         // recorded is included.
-        SortedMap<PendingRepair, Long> pendingRepairs = shard.engine().pendingRepairs();
+        SortedMap<PendingRepair, Long> pendingRepairs = shard.trust().missedWrites();
         Set<NodeId> hintTargets =
                 shard.engine().hintBacklogs().stream()
                         .map(HintBacklog::target)
@@ -86,15 +85,11 @@ public final class DroppedHintRepair {
         awaitingVerification.keySet().retainAll(pendingRepairs.keySet());
         boolean isRingSettled = shard.placement().isRebalanceComplete();
         pendingRepairs.forEach((repair, commit) -> {
-            boolean isForDroppedHint = repair.reason() == PendingRepair.Reason.MISSED_HINT;
-            if (isForDroppedHint
-                    && !shard.placement().isReplica(repair.partition(), repair.peer())) {
+            if (!shard.placement().isReplica(repair.partition(), repair.peer())) {
                 // The target is no longer a replica,
                 // and its successors were compared with all old replicas.
-                shard.engine()
-                        .updatePendingRepairs(
-                                new PendingRepairChange.MarkRepaired(repair, commit), () -> {});
-            } else if (isForDroppedHint && isRingSettled) {
+                shard.trust().onRepaired(repair, commit);
+            } else if (isRingSettled) {
                 HintsCleared hintsCleared = awaitingVerification.get(repair);
                 boolean isNew = hintsCleared == null || hintsCleared.commit() != commit;
                 if (isNew && hasHintsForOtherReplicas(repair, hintTargets)) {
@@ -151,10 +146,7 @@ public final class DroppedHintRepair {
         queriesInFlight--;
         if (isVerified && hintsCleared.equals(awaitingVerification.get(repair))) {
             shard.recordEvent(Event.LOST_HINT_REPAIRED);
-            shard.engine()
-                    .updatePendingRepairs(
-                            new PendingRepairChange.MarkRepaired(repair, hintsCleared.commit()),
-                            () -> {});
+            shard.trust().onRepaired(repair, hintsCleared.commit());
         }
         sendDueQueries();
     }

@@ -7,8 +7,6 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintScan;
-import coterie.storage.PendingRepair;
-import coterie.storage.PendingRepairChange;
 import coterie.storage.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,14 +124,9 @@ final class HintRerouteOperation extends DeliveryOperation<HintRerouteOperation>
     }
 
     private void recordPendingRepair(NodeId primary) {
-        PartitionId partition = shard().rings().partitionOf(key);
-        PendingRepair pendingRepair =
-                new PendingRepair(partition, primary, PendingRepair.Reason.MISSED_HINT);
+
         Consumer<Boolean> onRecorded = trackInFlight(0, _ -> {});
-        shard().engine()
-                .updatePendingRepairs(
-                        new PendingRepairChange.MarkPending(pendingRepair),
-                        () -> onRecorded.accept(true));
+        shard().trust().beforeDroppingHint(primary, key, () -> onRecorded.accept(true));
     }
 
     @Override

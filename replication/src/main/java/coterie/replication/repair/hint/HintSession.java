@@ -14,8 +14,6 @@ import coterie.storage.Hint;
 import coterie.storage.HintScan;
 import coterie.storage.MarkHintExpirable;
 import coterie.storage.Page;
-import coterie.storage.PendingRepair;
-import coterie.storage.PendingRepairChange;
 import coterie.storage.RemoveDeliveredHint;
 import coterie.storage.Slot;
 import java.util.ArrayDeque;
@@ -227,11 +225,7 @@ final class HintSession extends DeliveryOperation<Boolean> {
      */
     private void dropExpired(HintScan.Entry entry) {
         shard().recordEvent(Event.HINT_EXPIRED);
-        PendingRepair pendingRepair =
-                new PendingRepair(
-                        shard().rings().partitionOf(entry.key()),
-                        target,
-                        PendingRepair.Reason.MISSED_HINT);
+
         Consumer<Boolean> onRecorded =
                 trackInFlight(
                         0,
@@ -241,10 +235,7 @@ final class HintSession extends DeliveryOperation<Boolean> {
                                                 slot(entry),
                                                 new ExpireHint(expectedVersion(entry)),
                                                 _ -> {}));
-        shard().engine()
-                .updatePendingRepairs(
-                        new PendingRepairChange.MarkPending(pendingRepair),
-                        () -> onRecorded.accept(true));
+        shard().trust().beforeDroppingHint(target, entry.key(), () -> onRecorded.accept(true));
     }
 
     private void removeDeliveredHint(HintScan.Entry entry) {

@@ -1,6 +1,6 @@
 package coterie.replication.repair.transfer;
 
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.PartitionScanner;
@@ -41,7 +41,7 @@ final class Handover {
             new Backoff(500_000_000L, HandoverScheduler.RECHECK_INTERVAL_NANOS);
 
     private final ShardContext shard;
-    private final LostWritesTracker lostWritesTracker;
+    private final CorruptRecords corruptRecords;
     private final PartitionId partition;
     private final boolean shouldDrop;
     private final Epoch epoch;
@@ -56,11 +56,11 @@ final class Handover {
      */
     Handover(
             ShardContext shard,
-            LostWritesTracker lostWritesTracker,
+            CorruptRecords corruptRecords,
             PartitionId partition,
             boolean shouldDrop) {
         this.shard = shard;
-        this.lostWritesTracker = lostWritesTracker;
+        this.corruptRecords = corruptRecords;
         this.partition = partition;
         this.shouldDrop = shouldDrop;
         this.epoch = shard.epoch();
@@ -88,7 +88,7 @@ final class Handover {
      * @param listener receives whether the handover is complete
      */
     void attempt(Consumer<Boolean> listener) {
-        if (!shouldDrop && lostWritesTracker.mustKeep(partition)) {
+        if (!shouldDrop && corruptRecords.mustKeep(partition)) {
             listener.accept(false);
             return;
         }
@@ -150,9 +150,8 @@ final class Handover {
                 if (shouldDrop && !record.verified()) {
                     // A lost key stays, but has no value that could return after a purge.
                     hasUnverifiedRecords |=
-                            !(entry.lookup().isLost()
-                                    && lostWritesTracker.isKnownLost(entry.key()));
-                    lostWritesTracker.recoverRecord(entry.key());
+                            !(entry.lookup().isLost() && corruptRecords.isKnownLost(entry.key()));
+                    corruptRecords.recoverRecord(entry.key());
                 } else {
                     surplus.add(new PageHandover.SurplusRecord(entry.key(), record));
                 }

@@ -1,6 +1,6 @@
 package coterie.replication.repair.transfer;
 
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.PartitionId;
@@ -25,7 +25,7 @@ final class HandoverScheduler {
     static final long RECHECK_INTERVAL_NANOS = 60_000_000_000L;
 
     private final ShardContext shard;
-    private final LostWritesTracker lostWritesTracker;
+    private final CorruptRecords corruptRecords;
     private final List<PartitionId> partitions;
     private final Runnable onProgress;
     private final NavigableSet<PartitionId> remaining = new TreeSet<>();
@@ -36,11 +36,11 @@ final class HandoverScheduler {
      */
     HandoverScheduler(
             ShardContext shard,
-            LostWritesTracker lostWritesTracker,
+            CorruptRecords corruptRecords,
             List<PartitionId> partitions,
             Runnable onProgress) {
         this.shard = shard;
-        this.lostWritesTracker = lostWritesTracker;
+        this.corruptRecords = corruptRecords;
         this.partitions = partitions;
         this.onProgress = onProgress;
         this.jobs =
@@ -62,7 +62,7 @@ final class HandoverScheduler {
         boolean isSettled = !shard.rings().topology().isChanging();
         if (isSettled || isHandingOver()) {
             for (PartitionId partition : List.copyOf(remaining)) {
-                jobs.add(new Handover(shard, lostWritesTracker, partition, isSettled));
+                jobs.add(new Handover(shard, corruptRecords, partition, isSettled));
             }
         }
     }
@@ -95,9 +95,7 @@ final class HandoverScheduler {
                                 if (!shard.rings().topology().isChanging()
                                         && mayHaveSurplusRecords(partition)
                                         && remaining.add(partition)) {
-                                    jobs.add(
-                                            new Handover(
-                                                    shard, lostWritesTracker, partition, true));
+                                    jobs.add(new Handover(shard, corruptRecords, partition, true));
                                 }
                             }
                             scheduleRecheck();

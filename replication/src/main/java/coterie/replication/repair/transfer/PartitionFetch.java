@@ -14,8 +14,6 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Replicas;
-import coterie.storage.PendingRepair;
-import coterie.storage.PendingRepairChange;
 import coterie.storage.StoredRecord;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -240,14 +238,8 @@ final class PartitionFetch {
         if (incoming.previousPosition() < IncomingReplica.MAX_REPLICAS) {
             return;
         }
-        for (PendingRepair pendingRepair : shard.engine().pendingRepairs().keySet()) {
-            if (pendingRepair.partition().equals(partition())
-                    && pendingRepair.reason() == PendingRepair.Reason.POSSIBLE_DATA_LOSS) {
-                shard.engine()
-                        .updatePendingRepairs(
-                                new PendingRepairChange.MarkRepaired(pendingRepair, verifiedCommit),
-                                () -> {});
-            }
+        for (NodeId peer : shard.trust().uncomparedPeers(partition())) {
+            shard.trust().onCompared(partition(), peer, verifiedCommit);
         }
     }
 }

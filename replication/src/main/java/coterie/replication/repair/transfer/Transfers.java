@@ -45,7 +45,7 @@ public final class Transfers {
         this.partitions = partitions;
         this.handovers =
                 new HandoverScheduler(
-                        shard, repairContext.lostWritesTracker(), partitions, this::publishStatus);
+                        shard, repairContext.corruptRecords(), partitions, this::publishStatus);
         this.jobs =
                 new JobQueue<>(
                         shard.environment(),

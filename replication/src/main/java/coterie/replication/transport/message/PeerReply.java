@@ -448,17 +448,26 @@ public sealed interface PeerReply extends Message
      *
      * @param shardCount the number of shards of the node
      */
-    record LossAccepted(long id, Epoch epoch, int shardCount, boolean hadLoss)
+    record LossAccepted(
+            long id,
+            Epoch epoch,
+            int shardCount,
+            boolean hadLoss,
+            boolean hasLostStrongKeys,
+            boolean lacksStrongKeys)
             implements PeerReply {
 
         @Override
         public void encode(Output out) {
             out.u8(shardCount - 1);
-            out.u8(hadLoss ? 1 : 0);
+            out.u8((hadLoss ? 1 : 0) | (hasLostStrongKeys ? 2 : 0) | (lacksStrongKeys ? 4 : 0));
         }
 
         static LossAccepted decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new LossAccepted(id, epoch, in.u8() + 1, (in.u8() & 1) != 0);
+            int shardCount = in.u8() + 1;
+            int flags = in.u8();
+            return new LossAccepted(
+                    id, epoch, shardCount, (flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0);
         }
     }
 

@@ -331,8 +331,12 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         }
     }
 
-    /** An operator gives up all lost keys and ranges of the partition's shard. */
-    record AcceptLoss(long id, Epoch epoch, PartitionId partition)
+    /**
+     * An operator gives up all lost keys and ranges of the partition's shard.
+     *
+     * @param bucket limits that to a dropped bucket's ranges, from cluster version 0.7
+     */
+    record AcceptLoss(long id, Epoch epoch, PartitionId partition, @Nullable String bucket)
             implements PeerRequest<PeerReply.LossAccepted> {
 
         @Override
@@ -348,10 +352,17 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         @Override
         public void encode(Output out) {
             out.u16(partition.value());
+            if (bucket != null) {
+                out.text(bucket);
+            }
         }
 
         static AcceptLoss decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new AcceptLoss(id, epoch, MessageFields.readPartition(in));
+            return new AcceptLoss(
+                    id,
+                    epoch,
+                    MessageFields.readPartition(in),
+                    in.remaining() == 0 ? null : in.text());
         }
     }
 

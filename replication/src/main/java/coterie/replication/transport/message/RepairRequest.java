@@ -422,9 +422,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
     }
 
     /** Asks whether the replica has, or has restored, all records that it ever stored. */
-    record IsWhole(long id, Epoch epoch, PartitionId partition)
+    record IsWhole(long id, Epoch epoch, PartitionId partition, int n)
             implements RepairRequest<RepairReply.Verified> {
-
         @Override
         public Class<RepairReply.Verified> replyType() {
             return RepairReply.Verified.class;
@@ -433,10 +432,13 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         @Override
         public void encode(Output out) {
             out.u16(partition.value());
+            out.u8(n);
         }
 
+        /** Release 0.6.0 asks about all records that have a second copy. */
         static IsWhole decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new IsWhole(id, epoch, MessageFields.readPartition(in));
+            return new IsWhole(
+                    id, epoch, MessageFields.readPartition(in), in.remaining() == 0 ? 2 : in.u8());
         }
     }
 }

@@ -34,7 +34,7 @@ class LostKeysTest {
     private final LoneShard n1 = new LoneShard(3);
     private final PartitionId partition = n1.partitionOf(KEY);
     private final PendingRepair marker = LossMarker.KEYS.in(partition);
-    private LostWritesTracker tracker = n1.fixture.n1().lostWritesTracker();
+    private CorruptRecords tracker = n1.fixture.n1().corruptRecords();
 
     @BeforeEach
     void findACorruptRecord() {
@@ -70,7 +70,8 @@ class LostKeysTest {
     }
 
     private void review() {
-        tracker.reviewLosses(List.of(partition));
+        n1.context.trust().review(() -> {});
+        tracker.review();
         n1.settle();
     }
 
@@ -156,7 +157,7 @@ class LostKeysTest {
     @Test
     void nextRunKnowsTheLossFromItsMarkerAndAsksTheReplicasAgain() {
         noPeerHasTheKey();
-        tracker = n1.fixture.n1().lostWritesTracker();
+        tracker = n1.fixture.n1().corruptRecords();
         assertThat(tracker.losses().keyCount()).isOne();
         assertThat(tracker.mustKeep(partition)).isTrue();
 
@@ -196,12 +197,12 @@ class LostKeysTest {
         noPeerHasTheKey();
 
         n1.failNextCommit();
-        tracker.acceptLosses();
+        tracker.acceptLoss();
         n1.settle();
         assertThat(tracker.losses().keys()).hasSize(1);
         assertThat(n1.pendingRepairs()).containsExactly(marker);
 
-        tracker.acceptLosses();
+        tracker.acceptLoss();
         n1.settle();
         assertThat(tracker.losses()).isEqualTo(Losses.NONE);
     }
@@ -209,7 +210,7 @@ class LostKeysTest {
     @Test
     void scanDoesNotClearAMarkerThatIsNewerThanItself() {
         noPeerHasTheKey();
-        tracker.acceptLosses();
+        tracker.acceptLoss();
         n1.fixture.setEngineCallFilter(call -> !call.equals("Scan")); // holds up the next scan
         n1.mark(marker);
 
@@ -222,12 +223,12 @@ class LostKeysTest {
         n1.fixture.advanceMillis(RecordRecovery.TIMEOUT_NANOS / 1_000_000);
         reply(N3, Siblings.NONE, true);
         assertUndecided();
-        assertThat(tracker.corruptRecords().count()).isOne();
+        assertThat(tracker.unrepairedCount()).isOne();
 
         awaitRetry();
         List.of(N2, N3).forEach(peer -> reply(peer, siblingsWithCounter(1), true));
         assertThat(tracker.mustKeep(partition)).isFalse();
         awaitRetry();
-        assertThat(tracker.corruptRecords().count()).isZero();
+        assertThat(tracker.unrepairedCount()).isZero();
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.LoneShard;
 import coterie.replication.ShardFixture;
-import coterie.replication.quorum.replica.LostWritesTracker;
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest.VerifiedWithAll;
@@ -83,7 +83,7 @@ class DroppedHintRepairTest {
         switch (event) {
             case "dropped hint" -> dropAHint();
             case "ring change" -> repair.onRingChanged();
-            default -> new LostWritesTracker(n1.context, repair).recoverRecord(KEY);
+            default -> new CorruptRecords(n1.context, repair).recoverRecord(KEY);
         }
         n1.replyVerified(N2, true);
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.LoneShard;
 import coterie.replication.api.Lag;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.repair.OrdinaryLag;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.testkit.ScriptedCluster;
@@ -339,13 +340,17 @@ class HintRemovalTest {
         writer.store(target, key, record);
         n1.settle();
         List<Lag> lags = new ArrayList<>();
-        writer.reportLag(lags::add);
+        new OrdinaryLag(n1.context, n1.shard.antiEntropy()).report(lags::add);
         assertThat(n1.pendingRepairs()).isEmpty();
 
-        n1.fixture.advanceMillis(HintWriter.RECORD_REPAIR_TIMEOUT_NANOS / 1_000_000);
-        writer.reportLag(lags::add);
+        n1.context.trust().review(() -> {});
+        n1.settle();
+        new OrdinaryLag(n1.context, n1.shard.antiEntropy()).report(lags::add);
         assertThat(n1.pendingRepairs()).containsExactly(repairOf(target));
-        assertThat(lags).containsExactly(Lag.ofNanos(target, Lag.Kind.ORDINARY, 0));
+        assertThat(lags)
+                .filteredOn(lag -> lag.member().equals(target.value()))
+                .extracting(Lag::kind)
+                .containsExactly(Lag.Kind.ORDINARY, Lag.Kind.RECORDED);
     }
 
     @Test

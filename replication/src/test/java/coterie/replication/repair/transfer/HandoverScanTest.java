@@ -41,7 +41,7 @@ class HandoverScanTest {
         Handover handover =
                 new Handover(
                         fixture.n1().context(),
-                        fixture.n1().lostWritesTracker(),
+                        fixture.n1().corruptRecords(),
                         fixture.ring().partitioner().of(key),
                         true);
         handover.attempt(results::add);

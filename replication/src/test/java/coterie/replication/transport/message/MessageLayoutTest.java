@@ -292,9 +292,14 @@ class MessageLayoutTest {
     @Test
     void encodesLosses() {
         PartitionId partition = new PartitionId(63);
-        assertLayout(new PeerRequest.AcceptLoss(ID, EPOCH, partition), "1e" + HEADER + "003f");
-        assertLayout(new RepairRequest.IsWhole(ID, EPOCH, partition), "1f" + HEADER + "003f");
-        assertLayout(new PeerReply.LossAccepted(ID, EPOCH, 3, true), "9e" + HEADER + "0201");
+        assertLayout(
+                new PeerRequest.AcceptLoss(ID, EPOCH, partition, null), "1e" + HEADER + "003f");
+        assertLayout(
+                new PeerRequest.AcceptLoss(ID, EPOCH, partition, "b"), "1e" + HEADER + "003f0162");
+        assertLayout(new RepairRequest.IsWhole(ID, EPOCH, partition, 2), "1f" + HEADER + "003f02");
+        assertLayout(
+                new PeerReply.LossAccepted(ID, EPOCH, 3, true, false, true),
+                "9e" + HEADER + "0205");
     }
 
     @Test

@@ -1,4 +1,4 @@
-package coterie.replication.quorum.replica;
+package coterie.replication.repair;
 
 import static coterie.storage.LossMarker.ALL_COPIES;
 import static coterie.storage.LossMarker.LOCAL_COPIES;
@@ -13,6 +13,9 @@ import coterie.replication.api.Losses;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.quorum.replica.CorruptRecords;
+import coterie.replication.shard.ReplicaTrust;
+import coterie.replication.shard.ReplicaTrust.State;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
@@ -23,6 +26,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
 import coterie.storage.LossMarker;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
@@ -43,12 +47,13 @@ class LostRangesTest {
     private final PartitionId partition = n1.partitionOf(key);
     private final NodeId second = n1.replicas(key).get(1);
     private final NodeId third = n1.replicas(key).get(2);
-    private final LostWritesTracker tracker = n1.fixture.n1().lostWritesTracker();
-    private final LostRanges ranges = tracker.lostRanges();
+    private final CorruptRecords tracker = n1.fixture.n1().corruptRecords();
+    private final ReplicaTrust trust = n1.context.trust();
 
     private void review(LossMarker... newMarkers) {
         Stream.of(newMarkers).forEach(marker -> n1.mark(marker.in(partition)));
-        ranges.review(n1.fixture.ring().partitioner().all());
+        trust.review(() -> {});
+        trust.toAssess().forEach(damaged -> new LossAssessment(n1.context, damaged).start());
         n1.settle();
     }
 
@@ -62,23 +67,24 @@ class LostRangesTest {
                                 defaults.r(),
                                 defaults.w(),
                                 defaults.kind(),
-                                defaults.conflict())));
+                                defaults.conflict()),
+                        true));
     }
 
     private void assertUndecided() {
         assertThat(n1.pendingRepairs()).containsExactly(LOCAL_COPIES.in(partition));
-        assertThat(tracker.countsForStrictRead(key, 3, 2)).isFalse();
-        assertThat(n1.shard.antiEntropy().isVerified()).isFalse();
-        assertThat(ranges.losses()).isEqualTo(Losses.NONE);
+        assertThat(trust.countsForStrictRead(partition, "b", 3, 2)).isFalse();
+        assertThat(trust.isVerified()).isFalse();
+        assertThat(tracker.losses()).isEqualTo(Losses.NONE);
     }
 
-    private void assertLost() {
-        assertThat(n1.pendingRepairs()).containsExactly(ALL_COPIES.in(partition));
-        assertThat(ranges.losses().partitions()).containsExactly(partition.value());
+    private void assertLost(int n) {
+        assertThat(n1.pendingRepairs()).containsExactly(LossMarker.upTo(n, partition));
+        assertThat(tracker.losses().partitions()).containsExactly(partition.value());
         assertThat(tracker.mustKeep(partition)).isTrue();
-        assertThat(n1.shard.antiEntropy().isVerified()).isTrue();
+        assertThat(trust.isVerified()).isTrue();
         review();
-        assertThat(n1.pendingRepairs()).containsExactly(ALL_COPIES.in(partition));
+        assertThat(n1.pendingRepairs()).containsExactly(LossMarker.upTo(n, partition));
     }
 
     @ParameterizedTest
@@ -87,7 +93,7 @@ class LostRangesTest {
         n1.mark(marker.in(partition));
         Epoch epoch = n1.context.epoch();
 
-        assertThat(n1.serve(new IsWhole(1, epoch, partition)))
+        assertThat(n1.serve(new IsWhole(1, epoch, partition, 2)))
                 .isEqualTo(new RepairReply.Verified(1, epoch, isWhole));
     }
 
@@ -142,12 +148,11 @@ class LostRangesTest {
                 new PendingRepair(partition, third, PendingRepair.Reason.POSSIBLE_DATA_LOSS);
         n1.change(new PendingRepairChange.RecordRollback());
         review(LOCAL_COPIES);
-        n1.change(new PendingRepairChange.AcknowledgeLostWrites(List.of(comparison)));
+        trust.comparisons().stream().filter(row -> !row.equals(comparison)).forEach(n1::clear);
         review();
         assertThat(n1.sent(IsWhole.class)).isEmpty();
 
         n1.clear(comparison);
-        review();
         review();
         assertThat(n1.sent(IsWhole.class)).hasSize(1);
     }
@@ -162,74 +167,94 @@ class LostRangesTest {
 
         review();
         List.of(second, third).forEach(peer -> n1.replyVerified(peer, false));
-        assertLost();
+        assertLost(3);
     }
 
     @Test
-    void onlyTheReplicasOfTheSmallestSharedBucketCanRestoreARange() {
+    void lossCoversOnlyTheBucketsWithoutAWholeReplica() {
         List.of(1, 2, 4).forEach(this::setBucketN);
         review(LOCAL_COPIES);
         assertUndecided();
 
         n1.replyVerified(second, false);
-        assertLost();
+        n1.replyVerified(second, false);
+        n1.replyVerified(third, true);
+
+        assertLost(2);
+        assertThat(trust.stateOf(partition, "n2")).isEqualTo(State.LOST);
+        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.WHOLE);
+        assertThat(trust.isWhole(partition, 2)).isFalse();
+        assertThat(trust.isWhole(partition, 3)).isTrue();
     }
 
     @Test
     void lostRangeStaysLostAfterAnotherSalvage() {
         List.of(ALL_COPIES.in(partition), LOCAL_COPIES.in(partition)).forEach(n1::mark);
-        assertThat(ranges.isUndecided(partition)).isFalse();
-        review();
 
-        assertLost();
+        review();
+        n1.replyVerified(second, true);
+
+        assertLost(Replicas.MAX_COUNT);
     }
 
     @Test
     void onlyCopiesStayLostAlthoughAnotherReplicaIsWhole() {
         review(LOCAL_COPIES, SINGLE_COPIES);
-        assertThat(ranges.isUndecided(partition)).isTrue();
+        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.DAMAGED);
         n1.replyVerified(second, true);
 
         review();
         assertThat(n1.sent(IsWhole.class)).hasSize(1);
-        assertThat(ranges.isLost(partition, 1)).isTrue();
-        assertThat(ranges.isLost(partition, 2)).isFalse();
+        assertThat(trust.stateOf(partition, "b", 1)).isEqualTo(State.LOST);
+        assertThat(trust.stateOf(partition, "b", 2)).isEqualTo(State.WHOLE);
         assertThat(tracker.mustKeep(partition)).isTrue();
     }
 
     @Test
     void markersAreClearedWhereThisShardHadNothingToLose() {
         PartitionId asFourth = n1.partitionOf(n1.keyAt(3));
-        PendingRepair ordinary = PendingRepair.withUnknownPeer(partition);
         List.of(
                         LOCAL_COPIES.in(asFourth),
                         SINGLE_COPIES.in(asFourth),
-                        LOCAL_COPIES.in(partition),
-                        ordinary)
+                        LOCAL_COPIES.in(PartitionId.of(99)))
                 .forEach(n1::mark);
-        ranges.review(List.of(asFourth));
-        n1.settle();
 
-        assertThat(n1.pendingRepairs()).containsExactly(ordinary);
+        review(LossMarker.UNKNOWN_COPIES);
+
+        assertThat(n1.pendingRepairs()).isEmpty();
+    }
+
+    @Test
+    void unknownCopiesAreLostIfABucketHasSingleCopies() {
+        setBucketN(1);
+
+        review(LossMarker.UNKNOWN_COPIES);
+
+        assertThat(n1.pendingRepairs()).containsExactly(SINGLE_COPIES.in(partition));
+    }
+
+    @Test
+    void droppedBucketIsExcludedOnlyFromEarlierLosses() {
+        review(ALL_COPIES);
+        trust.acceptLoss("b", () -> {});
+        n1.settle();
+        review();
+        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.WHOLE);
+        assertThat(trust.stateOf(partition, "other")).isEqualTo(State.LOST);
+
+        review(ALL_COPIES);
+
+        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.LOST);
     }
 
     @Test
     void acceptanceSparesAnUndecidedRange() {
-        review(LOCAL_COPIES);
-        assertThat(tracker.acceptLosses()).isFalse();
+        review(LOCAL_COPIES, SINGLE_COPIES);
+
+        trust.acceptLoss(null, () -> {});
         n1.settle();
 
         assertUndecided();
-    }
-
-    @Test
-    void lateRepliesDoNotRestoreAnAcceptedLoss() {
-        review(LOCAL_COPIES, SINGLE_COPIES);
-        assertThat(tracker.acceptLosses()).isTrue();
-        List.of(second, third).forEach(peer -> n1.replyVerified(peer, false));
-
-        assertThat(n1.pendingRepairs()).isEmpty();
-        assertThat(ranges.losses()).isEqualTo(Losses.NONE);
     }
 
     @Test

@@ -1,4 +1,4 @@
-package coterie.replication.quorum.replica;
+package coterie.replication.shard;
 
 import static coterie.replication.ShardFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,11 +18,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which pending comparisons keep a shard's replies from counting for strict reads. */
-class LostWritesTrackerTest {
+class ReplicaTrustTest {
 
     private final LoneShard n1 = new LoneShard(5);
     private final Key key = n1.keyAt(0);
-    private final LostWritesTracker tracker = n1.fixture.n1().lostWritesTracker();
+    private final ReplicaTrust trust = n1.context.trust();
+
+    private boolean counts(Key read, int n, int r) {
+        return trust.countsForStrictRead(n1.partitionOf(read), read.bucket(), n, r);
+    }
 
     private PendingRepair comparisonWith(int position) {
         return new PendingRepair(
@@ -44,29 +48,29 @@ class LostWritesTrackerTest {
             int position, int n, int r, boolean counts) {
         n1.mark(comparisonWith(position));
 
-        assertThat(tracker.countsForStrictRead(key, n, r)).isEqualTo(counts);
+        assertThat(counts(key, n, r)).isEqualTo(counts);
     }
 
     @Test
     void rollbackMattersBeforeItsComparisonsAreRecorded() {
         n1.change(new PendingRepairChange.RecordRollback());
 
-        assertThat(tracker.countsForStrictRead(key, 3, 2)).isFalse();
+        assertThat(counts(key, 3, 2)).isFalse();
     }
 
     @Test
     void comparisonWithAnUnknownPeerStaysUntilThoseWithAllReplicasAreDurable() {
         n1.mark(PendingRepair.withUnknownPeer(n1.partitionOf(key)));
-        assertThat(tracker.countsForStrictRead(key, 3, 2)).isFalse();
-        assertThat(tracker.countsForStrictRead(n1.keyAt(1), 3, 2)).isTrue();
+        assertThat(counts(key, 3, 2)).isFalse();
+        assertThat(counts(n1.keyAt(1), 3, 2)).isTrue();
 
         n1.failNextCommit();
-        tracker.reschedulePendingRepairs();
+        trust.review(() -> {});
         n1.settle();
         assertThat(n1.pendingRepairs())
-                .containsExactly(PendingRepair.withUnknownPeer(n1.partitionOf(key)));
+                .contains(PendingRepair.withUnknownPeer(n1.partitionOf(key)));
 
-        tracker.reschedulePendingRepairs();
+        trust.review(() -> {});
         n1.settle();
         assertThat(n1.pendingRepairs())
                 .hasSameElementsAs(Stream.of(1, 2, 3, 4).map(this::comparisonWith).toList());
@@ -76,12 +80,12 @@ class LostWritesTrackerTest {
     void ringChangeOutdatesTheFinishedComparisonsOfAnUnverifiedPartition() {
         n1.mark(comparisonWith(4));
         n1.failNextCommit();
-        tracker.onRingChanged();
+        trust.onRingChanged();
         n1.settle();
         n1.clear(comparisonWith(4));
-        assertThat(tracker.countsForStrictRead(key, 3, 2)).isFalse();
+        assertThat(counts(key, 3, 2)).isFalse();
 
-        tracker.reschedulePendingRepairs();
+        trust.review(() -> {});
         n1.settle();
         assertThat(n1.pendingRepairs()).hasSize(4);
     }
@@ -90,11 +94,11 @@ class LostWritesTrackerTest {
     void reschedulingClearsNeitherLossMarkersNorOtherPartitions() {
         PendingRepair marker = LossMarker.ALL_COPIES.in(n1.partitionOf(key));
         n1.mark(marker);
-        tracker.onRingChanged();
-        assertThat(tracker.countsForStrictRead(key, 3, 2)).isTrue();
+        trust.onRingChanged();
+        assertThat(counts(key, 3, 2)).isTrue();
 
         n1.mark(comparisonWith(1));
-        tracker.onRingChanged();
+        trust.onRingChanged();
         PendingRepair other = PendingRepair.withUnknownPeer(n1.partitionOf(n1.keyAt(1)));
         n1.mark(other);
         assertThat(n1.pendingRepairs()).contains(marker, other, comparisonWith(2));
@@ -104,7 +108,7 @@ class LostWritesTrackerTest {
     void reschedulingForAnOlderEpochDoesNotComplete() {
         PendingRepair unknown = PendingRepair.withUnknownPeer(n1.partitionOf(key));
         n1.mark(unknown);
-        tracker.reschedulePendingRepairs();
+        trust.review(() -> {});
         n1.beginJoin();
         n1.settle();
 

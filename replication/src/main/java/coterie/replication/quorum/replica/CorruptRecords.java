@@ -1,0 +1,174 @@
+package coterie.replication.quorum.replica;
+
+import coterie.replication.api.Losses;
+import coterie.replication.repair.hint.DroppedHintRepair;
+import coterie.replication.shard.CorruptKeys;
+import coterie.replication.shard.ReplicaTrust;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.RecordLookup;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Recovers a shard's corrupt records from the other replicas, and remembers those that none has.
+ */
+public final class CorruptRecords {
+
+    private final ShardContext shard;
+    private final DroppedHintRepair droppedHintRepair;
+    private final CorruptKeys unrepaired;
+    private final LostKeys lostKeys;
+
+    private final Set<Key> recoveringKeys = new TreeSet<>();
+
+    /**
+     * @param droppedHintRepair is notified of partitions with a corrupt record
+     */
+    public CorruptRecords(ShardContext shard, DroppedHintRepair droppedHintRepair) {
+        this.shard = shard;
+        this.droppedHintRepair = droppedHintRepair;
+        this.unrepaired = new CorruptKeys(shard.environment(), this::checkAndRecover);
+        this.lostKeys = new LostKeys(shard, this::recoverRecord);
+    }
+
+    /** The number of records that await recovery. Thread-safe. */
+    public int unrepairedCount() {
+        return unrepaired.count();
+    }
+
+    private void checkAndRecover(Key key, Runnable onWhole) {
+        shard.engine()
+                .read(
+                        key,
+                        lookup -> {
+                            if (lookup.verified()) {
+                                onWhole.run();
+                            } else if (arePeersResponsive(shard.rings().partitionOf(key))) {
+                                recoverRecord(key);
+                            }
+                        });
+    }
+
+    private boolean arePeersResponsive(PartitionId partition) {
+        return shard.trust().peers(partition).stream().allMatch(shard::isResponsive);
+    }
+
+    /**
+     * Starts recovery of a corrupt or unverified local record, unless it is already running or too
+     * many recoveries are.
+     */
+    public void recoverRecord(Key key) {
+        boolean _ = track(key);
+        if (recoveringKeys.size() < RecordRecovery.MAX_IN_FLIGHT && recoveringKeys.add(key)) {
+            if (!isKnownLost(key)) {
+                droppedHintRepair.onCorruptRecord(shard.rings().partitionOf(key));
+            }
+            List<NodeId> peers =
+                    shard.placement().readReplicas(shard.rings().partitionOf(key)).nodes().stream()
+                            .filter(node -> !node.equals(shard.self()))
+                            .toList();
+            new RecordRecovery(
+                            shard,
+                            key,
+                            peers,
+                            isLost -> onDecided(key, isLost),
+                            () -> recoveringKeys.remove(key))
+                    .start();
+        }
+    }
+
+    /** Returns false if the key needs repair, but there is no space to remember it. */
+    public boolean track(Key key) {
+        return lostKeys.isConfirmed(key) || unrepaired.add(key);
+    }
+
+    private void onDecided(Key key, boolean isLost) {
+        if (isLost) {
+            lostKeys.confirm(key);
+            unrepaired.remove(key);
+        } else {
+            lostKeys.remove(key);
+        }
+    }
+
+    /**
+     * Whether recovery could add nothing to a record that was just read. Starts it if necessary. A
+     * lost key is as complete as it can be, so its next write counts at once.
+     */
+    boolean checkRecord(Key key, RecordLookup lookup) {
+        if (lookup.verified()) {
+            return true;
+        }
+        if (lookup instanceof RecordLookup.Corrupt) {
+            lostKeys.remove(key);
+        }
+        boolean wasLost = lostKeys.isConfirmed(key);
+        if (!wasLost || !lookup.isLost()) {
+            recoverRecord(key);
+        }
+        return wasLost;
+    }
+
+    /** Whether a recovery has found nothing on any replica. */
+    public boolean isKnownLost(Key key) {
+        return lostKeys.isConfirmed(key);
+    }
+
+    public boolean isRecovering(PartitionId partition) {
+        return recoveringKeys.stream()
+                .anyMatch(key ->
+                        !isKnownLost(key) && shard.rings().partitionOf(key).equals(partition));
+    }
+
+    /**
+     * A comparison copies no lost key, so it does not tell a replica that has lost even the name.
+     */
+    public boolean hasLostKeysIn(PartitionId partition, int minN) {
+        return lostKeys.hasAny(key ->
+                shard.rings().partitionOf(key).equals(partition)
+                        && shard.rings().bucketProperties(key.bucket()).n() >= minN);
+    }
+
+    /** The shard's lost keys and ranges. Thread-safe. */
+    public Losses losses() {
+        return lostKeys.losses();
+    }
+
+    /** Called periodically. */
+    public void review() {
+        lostKeys.review();
+    }
+
+    /** Begins to give up the lost keys. */
+    public void acceptLoss() {
+        lostKeys.accept();
+    }
+
+    /**
+     * Whether the partition must not move, because its next replica would report lost keys as
+     * absent. A loss that is about to be decided counts too: the transfer may have found it.
+     */
+    public boolean mustKeep(PartitionId partition) {
+        boolean isUndecided =
+                isRecovering(partition)
+                        || (shard.trust().isDamaged(partition)
+                                && shard.placement().isBuildingNewReplicas());
+        return lostKeys.hasAnyIn(partition)
+                || shard.trust().isLost(partition)
+                || (isUndecided && arePeersResponsive(partition));
+    }
+
+    /** Whether a raise of the bucket's n must not end, for the same reason. */
+    public boolean mustKeep(String bucket) {
+        return lostKeys.mayHaveAnyIn(bucket)
+                || unrepaired.mayHaveAnyIn(bucket)
+                || shard.trust().lostPartitions().stream()
+                        .anyMatch(partition ->
+                                shard.trust().stateOf(partition, bucket)
+                                        == ReplicaTrust.State.LOST);
+    }
+}

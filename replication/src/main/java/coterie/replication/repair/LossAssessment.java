@@ -1,0 +1,92 @@
+package coterie.replication.repair;
+
+import coterie.replication.shard.Operation;
+import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
+import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out what a damaged partition has lost, after it has been compared with the other replicas.
+ * Keys with some N are restored if one of the first N replicas is whole. The result is the largest
+ * N in use for which none is, 0 if there is no such N, or null if a replica has not responded.
+ */
+final class LossAssessment extends Operation<@Nullable Integer> {
+    private final PartitionId partition;
+    private final Replicas replicas;
+    private final Iterator<Integer> replicaCounts;
+    private int lostN;
+
+    LossAssessment(ShardContext shard, PartitionId partition) {
+        super(
+                shard,
+                AntiEntropy.RETRY_NANOS,
+                n -> {
+                    if (n != null) {
+                        shard.trust().onAssessed(partition, n);
+                    }
+                });
+        this.partition = partition;
+        this.replicas = shard.placement().readReplicas(partition);
+        // Only the storage knows whether there were single copies.
+        this.replicaCounts =
+                shard.trust().replicaCountsInUse().stream()
+                        .filter(n ->
+                                replicas.contains(shard.self(), n)
+                                        && (n > 1 || replicas.nodes(n).size() > 1))
+                        .iterator();
+    }
+
+    void start() {
+        armDeadline();
+        assessNext();
+    }
+
+    private void assessNext() {
+        if (replicaCounts.hasNext()) {
+            int n = replicaCounts.next();
+            findWholeReplica(
+                    n,
+                    replicas.nodes(n).stream()
+                            .filter(node -> !node.equals(shard().self()))
+                            .iterator());
+        } else {
+            finish(lostN);
+        }
+    }
+
+    private void findWholeReplica(int n, Iterator<NodeId> peers) {
+        if (!peers.hasNext()) {
+            lostN = replicas.nodes(n).equals(replicas.nodes()) ? Replicas.MAX_COUNT : n;
+            assessNext();
+            return;
+        }
+        call(
+                peers.next(),
+                id -> new RepairRequest.IsWhole(id, shard().epoch(), partition, n),
+                reply -> {
+                    if (reply.isVerified()) {
+                        finish(lostN);
+                    } else {
+                        findWholeReplica(n, peers);
+                    }
+                },
+                failure -> {
+                    PeerReply.Refused rejection = failure.rejection();
+                    // An older release has no markers.
+                    finish(
+                            rejection != null && rejection.reason() == PeerReply.Reason.UNSUPPORTED
+                                    ? lostN
+                                    : null);
+                });
+    }
+
+    @Override
+    protected void onDeadline() {
+        finish(null);
+    }
+}
