@@ -27,6 +27,8 @@ import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.ScrubStatus;
 import coterie.replication.shard.CorruptKeys;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -320,6 +322,30 @@ class LostDataTest {
             }
         }
         return describe(outcome);
+    }
+
+    private boolean mayEndChangeOfN() {
+        cluster.advanceMillis(15_000);
+        cluster.node(owner)
+                .peerListener()
+                .onMessage(
+                        ScriptedCluster.id(nodes.getLast()),
+                        new PeerRequest.IsCopied(
+                                0, cluster.membership().epoch(), partition, "b@", 0));
+        cluster.advanceMillis(10);
+        return cluster.sentBy(owner, PeerReply.Copied.class).getLast().isCopied();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"key", "range"})
+    void raiseOfNFindsALossAndWaitsUntilItIsAccepted(String what) throws IOException {
+        lose(what, 1);
+        setN("b@", 3, false);
+        assertThat(mayEndChangeOfN()).isFalse();
+
+        acceptLoss();
+
+        assertThat(mayEndChangeOfN()).isTrue();
     }
 
     private void lose(String what, int n) throws IOException {
