@@ -262,7 +262,8 @@ record Bootstrap(
                     identity,
                     "the node has run before, but shards are missing. Restore a copy of the whole"
                             + " directory, or start with an empty one. To continue with the remaining"
-                            + " data, delete its file coterie.lives");
+                            + " data, delete its file coterie.lives, after which the lost keys read as"
+                            + " absent");
         }
     }
 

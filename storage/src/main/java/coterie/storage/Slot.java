@@ -28,6 +28,7 @@ public sealed interface Slot {
                         MergeDelta _,
                         Purge _,
                         ExpireValues _,
+                        MarkLost _,
                         DropRecord _ ->
                         true;
                 case StoreHint _,
@@ -66,6 +67,7 @@ public sealed interface Slot {
                         MergeDelta _,
                         Purge _,
                         ExpireValues _,
+                        MarkLost _,
                         DropRecord _ ->
                         false;
             };

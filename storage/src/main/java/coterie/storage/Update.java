@@ -20,6 +20,7 @@ public sealed interface Update
                 Purge,
                 ExpireValues,
                 DropRecord,
+                MarkLost,
                 StoreHint,
                 StoreWriteAsHint,
                 RemoveDeliveredHint,

@@ -236,4 +236,11 @@ public record BucketProperties(
                     name + " " + exactly.value() + " is not in 1 to " + n + ", the bucket's n");
         }
     }
+
+    /** The fewest replicas that a key with these properties has, while n may be changing. */
+    public int lowestN() {
+        return quorumChange().isInProgress()
+                ? Math.min(n, quorumChange().earlierW().firstKey())
+                : n;
+    }
 }

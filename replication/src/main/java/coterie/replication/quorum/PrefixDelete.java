@@ -154,7 +154,7 @@ public sealed interface PrefixDelete {
                             case Failure other -> other;
                         };
                 if (failure instanceof Failure.QuorumNotMet notMet && notMet.hasLostData()) {
-                    deleteLostKey();
+                    readMinimum();
                     return;
                 }
                 coverage =

@@ -169,7 +169,7 @@ final class WriteAttempt {
     private void unlessLost(Runnable update) {
         Key key = request.key();
         if (readSiblings != null
-                || (bucket.earlierN().isEmpty()
+                || (bucket.lowestN() == bucket.n()
                         && !shard.trust()
                                 .stateOf(shard.rings().partitionOf(key), key.bucket(), quorum.n())
                                 .mayBeLost())) {
@@ -272,6 +272,10 @@ final class WriteAttempt {
     }
 
     private void catchUp() {
+        if (readSiblings != null) {
+            listener.onEnded(new Failure.NotReady("this replica's copy of the map is corrupt"));
+            return;
+        }
         readMajority(ReadPurpose.MERGE, this::restartWith);
     }
 

@@ -87,10 +87,6 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
         return hadLoss ? Result.ACCEPTED : Result.NO_LOSS;
     }
 
-    /** Continues, because an acceptance lets a waiting ring change proceed. */
-    @Override
-    protected void onRingChanged() {}
-
     @Override
     protected void onDeadline() {
         finish(result());

@@ -1,12 +1,18 @@
 package coterie.replication.repair;
 
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairRequest;
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Replicas;
+import coterie.storage.Change;
+import coterie.storage.MarkLost;
+import coterie.storage.UpdateOutcome;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
@@ -16,12 +22,13 @@ import org.jspecify.annotations.Nullable;
  * N in use for which none is, 0 if there is no such N, or null if a replica has not responded.
  */
 final class LossAssessment extends Operation<@Nullable Integer> {
+    private final CorruptRecords corruptRecords;
     private final PartitionId partition;
     private final Replicas replicas;
     private final Iterator<Integer> replicaCounts;
     private int lostN;
 
-    LossAssessment(ShardContext shard, PartitionId partition) {
+    LossAssessment(ShardContext shard, CorruptRecords corruptRecords, PartitionId partition) {
         super(
                 shard,
                 AntiEntropy.RETRY_NANOS,
@@ -30,11 +37,12 @@ final class LossAssessment extends Operation<@Nullable Integer> {
                         shard.trust().onAssessed(partition, n);
                     }
                 });
+        this.corruptRecords = corruptRecords;
         this.partition = partition;
         this.replicas = shard.placement().readReplicas(partition);
         // Only the storage knows whether there were single copies.
         this.replicaCounts =
-                shard.trust().replicaCountsInUse().stream()
+                ReplicaTrust.replicaCounts(shard.rings().metadata()).stream()
                         .filter(n ->
                                 replicas.contains(shard.self(), n)
                                         && (n > 1 || replicas.nodes(n).size() > 1))
@@ -68,13 +76,12 @@ final class LossAssessment extends Operation<@Nullable Integer> {
         call(
                 peers.next(),
                 id -> new RepairRequest.IsWhole(id, shard().epoch(), partition, n),
-                reply -> {
-                    if (reply.isVerified()) {
-                        finish(lostN);
-                    } else {
-                        findWholeReplica(n, peers);
-                    }
-                },
+                reply ->
+                        markLost(
+                                reply.corruptKeys().stream().filter(this::belongsHere).iterator(),
+                                reply.isVerified()
+                                        ? () -> finish(lostN)
+                                        : () -> findWholeReplica(n, peers)),
                 failure -> {
                     PeerReply.Refused rejection = failure.rejection();
                     // An older release has no markers.
@@ -83,6 +90,38 @@ final class LossAssessment extends Operation<@Nullable Integer> {
                                     ? lostN
                                     : null);
                 });
+    }
+
+    private boolean belongsHere(Key key) {
+        return shard().rings().partitionOf(key).equals(partition)
+                && replicas.contains(
+                        shard().self(), shard().rings().bucketProperties(key.bucket()).n());
+    }
+
+    private void markLost(Iterator<Key> keys, Runnable onDurable) {
+        if (!keys.hasNext()) {
+            onDurable.run();
+            return;
+        }
+        Key key = keys.next();
+        shard().engine()
+                .update(
+                        key,
+                        new MarkLost(),
+                        outcome -> {
+                            if (outcome instanceof UpdateOutcome.Durable(Change change)
+                                    && !hasEnded()) {
+                                if (change instanceof Change.Store) {
+                                    corruptRecords.recoverRecord(key);
+                                }
+                                markLost(keys, onDurable);
+                            }
+                        });
+    }
+
+    @Override
+    protected void onRingChanged() {
+        finish(null);
     }
 
     @Override

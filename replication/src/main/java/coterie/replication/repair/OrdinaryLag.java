@@ -28,7 +28,7 @@ public final class OrdinaryLag {
     private final ShardContext shard;
     private final AntiEntropy antiEntropy;
     private final Map<PartitionPeer, Long> uncomparedSinceNanos = new TreeMap<>();
-    private final Map<NodeId, Long> pendingSinceNanos = new TreeMap<>();
+    private final Map<PartitionPeer, Long> pendingSinceNanos = new TreeMap<>();
 
     /** Only a comparison that begins later counts. */
     private final Map<PartitionId, Long> requiredAtNanos = new TreeMap<>();
@@ -116,11 +116,16 @@ public final class OrdinaryLag {
             lags.accept(new Lag(hints.target().value(), Lag.Kind.RECORDED, Math.max(0, millis)));
         }
         // A pending repair has no stored time, so it ages from its first report.
-        Set<NodeId> lagging = shard.trust().laggingMembers();
+        Set<PartitionPeer> lagging = new TreeSet<>();
+        shard.trust()
+                .unverified()
+                .forEach((member, ids) ->
+                        ids.forEach(
+                                id -> lagging.add(new PartitionPeer(PartitionId.of(id), member))));
         pendingSinceNanos.keySet().retainAll(lagging);
-        for (NodeId member : lagging) {
-            long since = pendingSinceNanos.computeIfAbsent(member, _ -> nowNanos);
-            lags.accept(Lag.ofNanos(member, Lag.Kind.RECORDED, nowNanos - since));
+        for (PartitionPeer pair : lagging) {
+            long since = pendingSinceNanos.computeIfAbsent(pair, _ -> nowNanos);
+            lags.accept(Lag.ofNanos(pair.peer(), Lag.Kind.RECORDED, nowNanos - since));
         }
         shard.trust()
                 .unrecordedLaggingMembers()

@@ -1,5 +1,6 @@
 package coterie.replication.repair;
 
+import coterie.replication.shard.CorruptKeys;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -70,14 +71,7 @@ public final class RepairResponder {
                     tombstoneCollector
                             .counterCompactor()
                             .serve(fold, reply -> shard.reply(from, reply));
-            case RepairRequest.IsWhole query -> {
-                boolean isWhole =
-                        shard.trust().isWhole(query.partition(), query.n())
-                                && !repairContext
-                                        .corruptRecords()
-                                        .hasLostKeysIn(query.partition(), query.n());
-                shard.reply(from, new RepairReply.Verified(query.id(), shard.epoch(), isWhole));
-            }
+            case RepairRequest.IsWhole query -> serveIsWhole(from, query);
             case RepairRequest.VerifiedWithAll query -> {
                 boolean allVerified =
                         antiEntropy.isVerifiedWithAll(query.partition(), query.withinMillis());
@@ -86,6 +80,23 @@ public final class RepairResponder {
             case RepairRequest.FetchRecords fetch -> transferSource.serveFetch(from, fetch);
             case RepairRequest.FindMissing find -> transferSource.serveFindMissing(from, find);
         }
+    }
+
+    /** A comparison copies no lost key, so the reply names them. Too many count as a lost range. */
+    private void serveIsWhole(NodeId from, RepairRequest.IsWhole query) {
+        List<Key> keys = repairContext.corruptRecords().keysIn(query.partition());
+        if (keys == null) {
+            reject(from, query, Reason.OVERLOADED);
+            return;
+        }
+        boolean fits = keys.size() < CorruptKeys.CAPACITY;
+        shard.reply(
+                from,
+                new RepairReply.Verified(
+                        query.id(),
+                        shard.epoch(),
+                        fits && shard.trust().isWhole(query.partition(), query.n()),
+                        fits ? keys : List.of()));
     }
 
     private void reject(NodeId from, RepairRequest<?> request, Reason reason) {
@@ -105,10 +116,7 @@ public final class RepairResponder {
                 && repairContext.corruptRecords().mustKeep(request.partition())) {
             return Reason.DATA_LOST;
         }
-        if (request instanceof RepairRequest.IsWhole
-                && repairContext.corruptRecords().isRecovering(request.partition())) {
-            return Reason.OVERLOADED; // asked again once the recovery has decided
-        }
+
         return isValid(from, request) ? null : Reason.MISDIRECTED;
     }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /**
  * Remembers the keys whose local rows are corrupt, and repeats their repair until they are whole.
@@ -72,9 +73,8 @@ public final class CorruptKeys {
         return names;
     }
 
-    public boolean mayHaveAnyIn(String bucket) {
-        return keys.size() == CAPACITY
-                || keys.stream().anyMatch(key -> key.bucket().equals(bucket));
+    public Stream<Key> keys() {
+        return keys.stream();
     }
 
     public boolean contains(Key key) {

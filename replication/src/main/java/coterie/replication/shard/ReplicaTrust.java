@@ -100,7 +100,7 @@ public final class ReplicaTrust {
         if (isClean()) {
             return State.WHOLE;
         }
-        if (lostN(partition, bucket) >= Math.min(n, lowestN(rings.bucketProperties(bucket)))) {
+        if (lostN(partition, bucket) >= Math.min(n, rings.bucketProperties(bucket).lowestN())) {
             return State.LOST;
         }
         if (isDamaged(partition)) {
@@ -144,8 +144,7 @@ public final class ReplicaTrust {
 
     /** Whether no partition is unverified or damaged. Thread-safe. */
     public boolean isVerified() {
-        return !(engine.mayHaveLostData() && hasPeers)
-                && !unverified(self, engine.pendingRepairs().keySet()).containsKey(self);
+        return !(engine.mayHaveLostData() && hasPeers) && !unverified().containsKey(self);
     }
 
     /** Thread-safe. */
@@ -169,9 +168,8 @@ public final class ReplicaTrust {
         return unverified;
     }
 
-    /** The members that await a recorded repair. */
-    public Set<NodeId> laggingMembers() {
-        return unverified(self, engine.pendingRepairs().keySet()).keySet();
+    public Map<NodeId, Set<Integer>> unverified() {
+        return unverified(self, engine.pendingRepairs().keySet());
     }
 
     /** The members that await a repair which the disk does not record yet. */
@@ -322,12 +320,15 @@ public final class ReplicaTrust {
     public void onMetadataChanged(ClusterMetadata before) {
         for (PartitionId partition : hasExactLosses() ? lostPartitions : List.<PartitionId>of()) {
             int n = lostN(partition, 0);
+            if (replicaCounts(before).first() > n) {
+                continue; // the lost keys chose their own N, so they may be in any bucket
+            }
             Stream.concat(
                             before.buckets().keySet().stream(),
                             rings.metadata().buckets().keySet().stream())
                     .filter(bucket ->
-                            lowestN(before.bucket(bucket)) > n
-                                    && lowestN(rings.bucketProperties(bucket)) <= n)
+                            before.bucket(bucket).lowestN() > n
+                                    && rings.bucketProperties(bucket).lowestN() <= n)
                     .forEach(bucket ->
                             save(
                                     new MarkPending(LossMarker.excluding(bucket, partition)),
@@ -449,20 +450,18 @@ public final class ReplicaTrust {
                     isOnlyReplica(row.partition(), Replicas.MAX_COUNT) ? Replicas.MAX_COUNT : 0;
             case SINGLE_COPIES -> isOnlyReplica(row.partition(), 1) ? 1 : 0;
             case UNKNOWN_COPIES ->
-                    isOnlyReplica(row.partition(), 1) && replicaCountsInUse().contains(1) ? 1 : 0;
+                    isOnlyReplica(row.partition(), 1) && replicaCounts(rings.metadata()).contains(1)
+                            ? 1
+                            : 0;
             case null, default -> LossMarker.lostN(row);
         };
     }
 
     /** The lowest N that each bucket's keys may have. */
-    public SortedSet<Integer> replicaCountsInUse() {
+    public static SortedSet<Integer> replicaCounts(ClusterMetadata metadata) {
         SortedSet<Integer> counts = new TreeSet<>(List.of(BucketProperties.DEFAULT.n()));
-        rings.metadata().buckets().values().forEach(bucket -> counts.add(lowestN(bucket)));
+        metadata.buckets().values().forEach(bucket -> counts.add(bucket.lowestN()));
         return counts;
-    }
-
-    private static int lowestN(BucketProperties bucket) {
-        return bucket.earlierN().with(bucket.n()).values().getFirst();
     }
 
     private boolean isOnlyReplica(PartitionId partition, int n) {

@@ -53,7 +53,8 @@ class LostRangesTest {
     private void review(LossMarker... newMarkers) {
         Stream.of(newMarkers).forEach(marker -> n1.mark(marker.in(partition)));
         trust.review(() -> {});
-        trust.toAssess().forEach(damaged -> new LossAssessment(n1.context, damaged).start());
+        trust.toAssess()
+                .forEach(damaged -> new LossAssessment(n1.context, tracker, damaged).start());
         n1.settle();
     }
 
@@ -88,7 +89,7 @@ class LostRangesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"LOCAL_COPIES, false", "ALL_COPIES, false", "SINGLE_COPIES, true", "KEYS, true"})
+    @CsvSource({"LOCAL_COPIES, false", "ALL_COPIES, false", "SINGLE_COPIES, true"})
     void replicaThatLacksSharedRecordsDoesNotClaimToBeWhole(LossMarker marker, boolean isWhole) {
         n1.mark(marker.in(partition));
         Epoch epoch = n1.context.epoch();
@@ -97,16 +98,17 @@ class LostRangesTest {
                 .isEqualTo(new RepairReply.Verified(1, epoch, isWhole));
     }
 
-    @Test
-    void lostRangeIsNotListed() {
-        review(ALL_COPIES);
+    @ParameterizedTest
+    @CsvSource({"ALL_COPIES, DATA_LOST", "LOCAL_COPIES, STORAGE_FAILED"})
+    void damagedOrLostRangeIsNotListed(LossMarker marker, Reason reason) {
+        review(marker);
         Epoch epoch = n1.context.epoch();
 
         assertThat(
                         n1.serve(
                                 new PeerRequest.ListKeys(
                                         1, epoch, partition, "b", new byte[0], null, 1)))
-                .isEqualTo(new PeerReply.Refused(1, epoch, Reason.DATA_LOST));
+                .isEqualTo(new PeerReply.Refused(1, epoch, reason));
     }
 
     @ParameterizedTest

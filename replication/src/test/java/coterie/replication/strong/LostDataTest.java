@@ -392,13 +392,15 @@ class LostDataTest {
     }
 
     @Test
-    void replicaThatKnowsOnlyTheNameOfAKeyRestoresNoRange() {
+    void damagedReplicasLearnOfALostKeyFromTheOneThatKnowsItsName() {
         put(KEY, VALUE, 3, Quorum.Kind.STRICT);
         cluster.corrupt(nodes.getLast(), KEY);
 
         loseShards(2);
 
-        assertThat(status().lost().partitions()).containsExactly(partition.value());
+        assertThat(status().lost().keys()).containsExactly(KEY.toString());
+        assertThat(status().lost().partitions()).isEmpty();
+        acceptLoss();
     }
 
     @Test

@@ -14,6 +14,7 @@ import coterie.storage.FoldCounters;
 import coterie.storage.Hint;
 import coterie.storage.MapWrite;
 import coterie.storage.MarkHintExpirable;
+import coterie.storage.MarkLost;
 import coterie.storage.Merge;
 import coterie.storage.MergeDelta;
 import coterie.storage.PendingRepair;
@@ -204,6 +205,7 @@ final class HintChecker {
                     MergeDelta _,
                     Purge _,
                     ExpireValues _,
+                    MarkLost _,
                     DropRecord _,
                     RemoveDeliveredHint _,
                     ExpireHint _,

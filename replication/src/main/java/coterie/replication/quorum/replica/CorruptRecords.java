@@ -12,6 +12,8 @@ import coterie.storage.RecordLookup;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Recovers a shard's corrupt records from the other replicas, and remembers those that none has.
@@ -118,19 +120,17 @@ public final class CorruptRecords {
         return lostKeys.isConfirmed(key);
     }
 
-    public boolean isRecovering(PartitionId partition) {
-        return recoveringKeys.stream()
-                .anyMatch(key ->
-                        !isKnownLost(key) && shard.rings().partitionOf(key).equals(partition));
+    /** The partition's lost and unrecovered keys, or null while a scan has yet to name them. */
+    public @Nullable List<Key> keysIn(PartitionId partition) {
+        return lostKeys.isSearching()
+                ? null
+                : keys().filter(key -> shard.rings().partitionOf(key).equals(partition))
+                        .distinct()
+                        .toList();
     }
 
-    /**
-     * A comparison copies no lost key, so it does not tell a replica that has lost even the name.
-     */
-    public boolean hasLostKeysIn(PartitionId partition, int minN) {
-        return lostKeys.hasAny(key ->
-                shard.rings().partitionOf(key).equals(partition)
-                        && shard.rings().bucketProperties(key.bucket()).n() >= minN);
+    private Stream<Key> keys() {
+        return Stream.concat(lostKeys.keys(), unrepaired.keys());
     }
 
     /** The shard's lost keys and ranges. Thread-safe. */
@@ -154,7 +154,7 @@ public final class CorruptRecords {
      */
     public boolean mustKeep(PartitionId partition) {
         boolean isUndecided =
-                isRecovering(partition)
+                recoveringKeys.stream().map(shard.rings()::partitionOf).anyMatch(partition::equals)
                         || (shard.trust().isDamaged(partition)
                                 && shard.placement().isBuildingNewReplicas());
         return lostKeys.hasAnyIn(partition)
@@ -164,8 +164,9 @@ public final class CorruptRecords {
 
     /** Whether a raise of the bucket's n must not end, for the same reason. */
     public boolean mustKeep(String bucket) {
-        return lostKeys.mayHaveAnyIn(bucket)
-                || unrepaired.mayHaveAnyIn(bucket)
+        return lostKeys.isSearching()
+                || keys().count() >= CorruptKeys.CAPACITY
+                || keys().anyMatch(key -> key.bucket().equals(bucket))
                 || shard.trust().lostPartitions().stream()
                         .anyMatch(partition ->
                                 shard.trust().stateOf(partition, bucket)

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Tracks the corrupt records that no replica could restore. Each stays on disk as an empty
@@ -98,15 +98,12 @@ final class LostKeys {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    boolean mayHaveAnyIn(String bucket) {
-        return isScanning
-                || keys.size() == CAPACITY
-                || !partitionsOfKeys().containsAll(marked())
-                || hasAny(key -> key.bucket().equals(bucket));
+    boolean isSearching() {
+        return isScanning || (keys.size() < CAPACITY && !partitionsOfKeys().containsAll(marked()));
     }
 
-    boolean hasAny(Predicate<Key> filter) {
-        return keys.keySet().stream().anyMatch(filter);
+    Stream<Key> keys() {
+        return keys.keySet().stream();
     }
 
     boolean hasAnyIn(PartitionId partition) {

@@ -126,14 +126,16 @@ public final class Replica {
                         == ReplicaTrust.State.LOST;
     }
 
-    /** A page of a lost range could omit keys silently. */
+    /** A page of a damaged or lost range could omit keys silently. */
     private boolean rejectIfLost(
             NodeId from, PeerRequest<?> request, PartitionId partition, String bucket, int n) {
-        boolean isLost = shard.trust().stateOf(partition, bucket, n) == ReplicaTrust.State.LOST;
-        if (isLost) {
-            shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), Reason.DATA_LOST));
+        ReplicaTrust.State state = shard.trust().stateOf(partition, bucket, n);
+        if (state.mayBeLost()) {
+            Reason reason =
+                    state == ReplicaTrust.State.LOST ? Reason.DATA_LOST : Reason.STORAGE_FAILED;
+            shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
         }
-        return isLost;
+        return state.mayBeLost();
     }
 
     public void storeReplicatedWrite(NodeId from, WriteRequest.Replicate request) {

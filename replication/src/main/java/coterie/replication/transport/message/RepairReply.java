@@ -140,17 +140,30 @@ public sealed interface RepairReply extends PeerReply {
      * Whether the replica has completed anti-entropy repair with all other replicas within the
      * requested period.
      */
-    record Verified(long id, Epoch epoch, boolean isVerified) implements RepairReply {
-
+    record Verified(long id, Epoch epoch, boolean isVerified, List<Key> corruptKeys)
+            implements RepairReply {
         private static final int VERIFIED = 1;
+
+        public Verified(long id, Epoch epoch, boolean isVerified) {
+            this(id, epoch, isVerified, List.of());
+        }
 
         @Override
         public void encode(Output out) {
             out.u8(isVerified ? VERIFIED : 0);
+            if (!corruptKeys.isEmpty()) {
+                out.varint(corruptKeys.size());
+                corruptKeys.forEach(key -> MessageFields.putKey(out, key));
+            }
         }
 
         static Verified decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Verified(id, epoch, (in.u8() & VERIFIED) != 0);
+            boolean isVerified = (in.u8() & VERIFIED) != 0;
+            List<Key> keys = new ArrayList<>();
+            for (int left = in.remaining() == 0 ? 0 : in.count(2); left > 0; left--) {
+                keys.add(MessageFields.readKey(in));
+            }
+            return new Verified(id, epoch, isVerified, keys);
         }
     }
 
