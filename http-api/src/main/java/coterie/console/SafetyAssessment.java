@@ -62,7 +62,8 @@ public record SafetyAssessment(
             String id,
             String state,
             List<HintsDocument.Target> hints,
-            @Nullable AntiEntropyStatus antiEntropy) {}
+            @Nullable AntiEntropyStatus antiEntropy,
+            long losses) {}
 
     /**
      * The replicas of a partition in all regions, for the largest N in use. They are in the order
@@ -163,7 +164,12 @@ public record SafetyAssessment(
     private static Node node(NodeId id, MemberResponse<SafetyReport> response) {
         SafetyReport report = response.report();
         return report == null
-                ? new Node(id.value(), response.stateName(), List.of(), null)
-                : new Node(id.value(), response.stateName(), report.hints(), report.antiEntropy());
+                ? new Node(id.value(), response.stateName(), List.of(), null, 0)
+                : new Node(
+                        id.value(),
+                        response.stateName(),
+                        report.hints(),
+                        report.antiEntropy(),
+                        report.losses());
     }
 }

@@ -3,6 +3,7 @@ package coterie.cli.api;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import coterie.client.Coterie;
 import coterie.client.CoterieException;
 import coterie.client.Request;
@@ -473,16 +474,27 @@ public final class ApiClient {
 
     /** The number of hints that the reachable members hold, or 0 if the node does not report it. */
     public long pendingHintCount() {
+        return safetyOfMembers()
+                .valueStream()
+                .flatMap(node -> node.path("hints").valueStream())
+                .mapToLong(target -> target.path("hints").asLong())
+                .sum();
+    }
+
+    /** The members that report lost keys or ranges. Empty if the caller may not see the status. */
+    public List<String> membersWithLosses() {
+        return safetyOfMembers()
+                .valueStream()
+                .filter(node -> node.path("losses").asLong() > 0)
+                .map(node -> node.path("id").asText())
+                .toList();
+    }
+
+    private JsonNode safetyOfMembers() {
         ApiResponse safety = get("/v1/cluster/safety");
-        long hints = 0;
-        if (safety.status() == 200) {
-            for (JsonNode node : ResponseJson.parse(safety.body()).path("nodes")) {
-                for (JsonNode target : node.path("hints")) {
-                    hints += target.path("hints").asLong();
-                }
-            }
-        }
-        return hints;
+        return safety.status() == 200
+                ? ResponseJson.parse(safety.body()).path("nodes")
+                : MissingNode.getInstance();
     }
 
     /** A bucket's properties. */

@@ -56,6 +56,8 @@ final class ClusterExport {
         }
         omissions.remove(Omissions.Kind.TABLE);
         omissions.remove(Omissions.Kind.UNLISTED_TABLES);
+        omissions.remove(Omissions.Kind.LOST_DATA);
+        api.membersWithLosses().forEach(id -> omissions.add(Omissions.Kind.LOST_DATA, id));
         ExportIndex current = buckets.newExportIndex().withTables(fetchTables());
         ExportIndex export = previous == null ? current : previous.resumed(current, directory);
         buckets.unreachableMembers()

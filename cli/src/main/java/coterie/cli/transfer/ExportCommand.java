@@ -172,6 +172,13 @@ public final class ExportCommand implements Subcommand {
     }
 
     private ApiClient readerOfOrdinaryKeys(ApiClient api) {
+        // Any other loss in the bucket fails the export.
+        api.membersWithLosses()
+                .forEach(id ->
+                        System.err.println(
+                                "coterie: warning: "
+                                        + id
+                                        + " has lost data, which may include keys with a lower N than the bucket's"));
         Regions regions = new Regions(api.status());
         if (!regions.areSeveral()) {
             return api;

@@ -40,6 +40,7 @@ final class Omissions {
         CORRUPT_COPY(false, "keys that were exported without a corrupt copy"),
         CORRUPT_KEY(true, "keys that are left out because all their copies are corrupt"),
         LOST_RANGE(true, "partitions that have lost unknown keys to corruption"),
+        LOST_DATA(true, "members that have lost data to corruption, possibly whole buckets"),
         INCOMPLETE_BUCKET(true, "buckets that lack keys because all their replicas are missing"),
         UNCONFIRMED_PARTITION(
                 true, "partitions that may lack strong keys because too few replicas are usable"),

@@ -227,6 +227,28 @@ class ExportCompletenessTest {
         }
     }
 
+    @Test
+    void missingShardWithOnlyCopiesIsNeverOmittedSilently() throws Exception {
+        try (EmbeddedCluster cluster = cluster("three", 3)) {
+            setProperties(cluster, "single?forget=earlier-n", "{\"n\":1}");
+            cluster.run(0, "put", "b", "k", "v", "--w", "all").assertSuccess();
+            cluster.stop(2);
+            Files.move(directory.resolve("three/n3/shard-0"), directory.resolve("gone"));
+            cluster.start(2);
+            await("n3 reports the loss", () -> cluster.api(0).membersWithLosses().contains("n3"));
+            await(
+                    "n3 is refilled",
+                    () -> cluster.run(0, "export", "b", "--r", "all").status() == 0);
+
+            assertThat(cluster.run(0, "export", "b").err()).contains("warning: n3 has lost data");
+            assertThat(cluster.run(0, "export", "single").status()).isEqualTo(1);
+            assertThat(cluster.run(0, "export-all", directory.resolve("dump")).err())
+                    .contains("whole buckets: 1 (n3)", "incomplete: ");
+
+            cluster.run(0, "drop", "single", "--yes").assertSuccess();
+        }
+    }
+
     private static byte[] backUp(EmbeddedCluster cluster, int node) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         CliResult result = CliResult.runWithOutput(out, "backup", "-", "--url", cluster.url(node));
