@@ -13,6 +13,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.PeerMonitor;
+import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.Target;
@@ -38,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * <p>This replica may have missed writes. If the update depends on them, the key is read first.
  */
 final class WriteAttempt {
+    private static final Failure DAMAGED =
+            new Failure.NotReady("the replica may have lost the map to corruption");
 
     private final Coordinator coordinator;
     private final ShardContext shard;
@@ -168,22 +171,28 @@ final class WriteAttempt {
     /** A map that began again would hide its loss, of which only an earlier replica may know. */
     private void unlessLost(Runnable update) {
         Key key = request.key();
-        if (readSiblings != null
-                || (bucket.lowestN() == bucket.n()
-                        && !shard.trust()
-                                .stateOf(shard.rings().partitionOf(key), key.bucket(), quorum.n())
-                                .mayBeLost())) {
+        ReplicaTrust.State state =
+                shard.trust().stateOf(shard.rings().partitionOf(key), key.bucket(), quorum.n());
+        if (readSiblings != null || (bucket.lowestN() == bucket.n() && !state.mayBeLost())) {
             update.run();
             return;
         }
+        Consumer<Siblings> onFound =
+                found -> {
+                    if (found.context().isEmpty() && state.mayBeLost()) {
+                        listener.onEnded(DAMAGED);
+                    } else {
+                        ifStillPrimary(update);
+                    }
+                };
         shard.engine()
                 .read(
                         key,
                         local -> {
                             if (local.siblings().context().isEmpty()) {
-                                readMajority(ReadPurpose.MERGE, _ -> ifStillPrimary(update));
+                                readMajority(ReadPurpose.MERGE, onFound);
                             } else {
-                                ifStillPrimary(update);
+                                onFound.accept(local.siblings());
                             }
                         });
     }
@@ -273,7 +282,7 @@ final class WriteAttempt {
 
     private void catchUp() {
         if (readSiblings != null) {
-            listener.onEnded(new Failure.NotReady("this replica's copy of the map is corrupt"));
+            listener.onEnded(DAMAGED);
             return;
         }
         readMajority(ReadPurpose.MERGE, this::restartWith);

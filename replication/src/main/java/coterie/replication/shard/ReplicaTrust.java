@@ -320,8 +320,9 @@ public final class ReplicaTrust {
     public void onMetadataChanged(ClusterMetadata before) {
         for (PartitionId partition : hasExactLosses() ? lostPartitions : List.<PartitionId>of()) {
             int n = lostN(partition, 0);
-            if (replicaCounts(before).first() > n) {
-                continue; // the lost keys chose their own N, so they may be in any bucket
+            // The loss may yet grow, or be of keys that chose their own N in any bucket.
+            if (isDamaged(partition) || replicaCounts(before).first() > n) {
+                continue;
             }
             Stream.concat(
                             before.buckets().keySet().stream(),

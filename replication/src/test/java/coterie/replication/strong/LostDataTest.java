@@ -29,6 +29,7 @@ import coterie.replication.shard.CorruptKeys;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -425,6 +426,30 @@ class LostDataTest {
         assertThat(list("intact")).isEqualTo("0 keys");
         assertThat(deleteByPrefix("c/")).isEqualTo("lost");
         acceptLoss();
+    }
+
+    @Test
+    void mapDoesNotBeginAgainBeforeItsDamageIsAssessed() {
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest.IsWhole));
+
+        loseShards(3);
+
+        assertThat(increment()).contains("may have lost the map");
+    }
+
+    @Test
+    void recordOfALostKeyIsNoSingleCopy() throws IOException {
+        put(key(2), VALUE, 3, Quorum.Kind.STRICT);
+        nodes.forEach(node -> cluster.corrupt(node, key(2)));
+        assertThat(get(key(2), 3, Quorum.Kind.SLOPPY)).isEqualTo("lost");
+        cluster.advanceMillis(15_000);
+        cluster.stop(owner);
+        cluster.start(owner);
+        cluster.advanceMillis(15_000);
+
+        loseRow(3, 1);
+
+        assertThat(status().lost().partitions()).isEmpty();
     }
 
     @Test

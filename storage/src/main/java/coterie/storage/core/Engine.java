@@ -33,6 +33,7 @@ import coterie.storage.core.UpdateQueue.QueuedRepairChange;
 import coterie.storage.core.UpdateQueue.TreeTask;
 import coterie.storage.core.UpdateQueue.Work;
 import coterie.storage.log.CommitLog;
+import coterie.storage.log.LogMark;
 import coterie.storage.log.SegmentStore;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.SegmentQuery;
@@ -168,7 +169,15 @@ public final class Engine implements StorageEngine {
         trees.commitAtStartup(state);
         dotSequence.onCommitted(state);
         log.beginRun(state.runId());
-        log.resetMark(state.commitNumber(), trees.hasSingleCopyRecords(log.hasSingleCopyRecords()));
+        // A current mark knows better, because the trees also count the empty records of lost keys.
+        LogMark mark = log.markAtStart();
+        boolean hadNone =
+                mark != null
+                        && !mark.hasSingleCopyRecords()
+                        && mark.synced() >= state.commitNumber() - 1;
+        log.resetMark(
+                state.commitNumber(),
+                !hadNone && trees.hasSingleCopyRecords(log.hasSingleCopyRecords()));
         return state.commitNumber();
     }
 

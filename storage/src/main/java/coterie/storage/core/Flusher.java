@@ -323,7 +323,9 @@ public final class Flusher {
             if (!flush.hasFailed) {
                 trees.onCheckpointSaved();
             }
-            log.setHasSingleCopyRecords(trees.hasSingleCopyRecords(log.hasSingleCopyRecords()));
+            log.setHasSingleCopyRecords(
+                    log.hasHadSingleCopyRecords()
+                            && trees.hasSingleCopyRecords(log.hasSingleCopyRecords()));
             log.releaseUpTo(flushedCommit);
             canTrimLog = log.canTrimSpareSegments();
         }

@@ -115,7 +115,9 @@ final class GroupCommit {
         WriteBatch group = buffers.unsyncedBatch();
         for (WriteBatch.Entry entry : group.entries()) {
             StoredRecord record = entry.record();
-            if (record != null && record.replicaCount() == 1 && !record.siblings().isAbsent()) {
+            if (record != null
+                    && record.replicaCount() == 1
+                    && !record.siblings().context().isEmpty()) {
                 log.setHasSingleCopyRecords(true);
             }
         }

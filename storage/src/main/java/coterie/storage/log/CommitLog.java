@@ -43,6 +43,7 @@ public final class CommitLog implements AutoCloseable {
     private long markedSynced;
     private long markedReleased;
     private volatile boolean hasSingleCopyRecords;
+    private volatile boolean hasHadSingleCopyRecords;
 
     /** Maps a segment's index to the number of its last entry. */
     private final Map<Integer, Long> lastEntryBySegment = new TreeMap<>();
@@ -112,13 +113,21 @@ public final class CommitLog implements AutoCloseable {
     /** Takes effect with the next append or release. */
     public void setHasSingleCopyRecords(boolean hasAny) {
         hasSingleCopyRecords = hasAny;
+        if (hasAny) {
+            hasHadSingleCopyRecords = true;
+        }
+    }
+
+    /** Whether that was true at any time in this run. */
+    public boolean hasHadSingleCopyRecords() {
+        return hasHadSingleCopyRecords;
     }
 
     /** Durably records that the tables hold all entries, of which the last has this number. */
     public void resetMark(long number, boolean hasAnySingleCopyRecord) {
         markedSynced = number;
         markedReleased = number;
-        hasSingleCopyRecords = hasAnySingleCopyRecord;
+        setHasSingleCopyRecords(hasAnySingleCopyRecord);
         writeMark(true);
     }
 
