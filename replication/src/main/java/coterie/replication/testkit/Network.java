@@ -3,6 +3,7 @@ package coterie.replication.testkit;
 import coterie.ring.NodeId;
 import coterie.storage.testkit.VirtualTime;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -17,6 +18,7 @@ public final class Network {
     private final VirtualTime time;
     private final SplittableRandom random;
     private final Set<Link> blockedLinks = new HashSet<>();
+    private final Set<Link> blockedConnections = new HashSet<>();
     private final Set<NodeId> isolated = new TreeSet<>();
     private LongSupplier delayNanos = () -> 0;
     private long loopbackNanos;
@@ -100,7 +102,22 @@ public final class Network {
 
     public boolean isBlocked(NodeId from, NodeId to) {
         return blockedLinks.contains(new Link(from, to))
+                || blockedConnections.contains(new Link(from, to))
                 || isolated.contains(from) != isolated.contains(to);
+    }
+
+    /** Whether the packets of a connection that {@code from} opens pass in both directions. */
+    public boolean canConnect(NodeId from, NodeId to) {
+        return !isBlocked(from, to) && !blockedLinks.contains(new Link(to, from));
+    }
+
+    /**
+     * Like {@link #block}, but {@code to} can still connect to {@code from}, as with a firewall.
+     */
+    public void blockConnections(NodeId from, NodeId to) {
+        if (!from.equals(to)) {
+            blockedConnections.add(new Link(from, to));
+        }
     }
 
     public void block(NodeId from, NodeId to) {
@@ -111,17 +128,20 @@ public final class Network {
 
     /** Unblocks both directions between the two nodes. */
     public void reconnect(NodeId first, NodeId second) {
-        blockedLinks.remove(new Link(first, second));
-        blockedLinks.remove(new Link(second, first));
+        for (Link link : List.of(new Link(first, second), new Link(second, first))) {
+            blockedLinks.remove(link);
+            blockedConnections.remove(link);
+        }
     }
 
     public boolean isPartitioned() {
-        return !blockedLinks.isEmpty() || !isolated.isEmpty();
+        return !blockedLinks.isEmpty() || !blockedConnections.isEmpty() || !isolated.isEmpty();
     }
 
     /** Ends every partition. */
     public void heal() {
         blockedLinks.clear();
+        blockedConnections.clear();
         isolated.clear();
     }
 }

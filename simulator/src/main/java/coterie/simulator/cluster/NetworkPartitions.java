@@ -49,6 +49,23 @@ final class NetworkPartitions {
         }
     }
 
+    /** The node's messages still arrive and its connections stay open, but nothing reaches it. */
+    void closePeerPort(NodeId node) {
+        cluster.nodes().forEach(peer -> blockConnections(peer, node));
+    }
+
+    /**
+     * Makes a link one-way. A node sends only on connections that it has opened, so {@code from}
+     * loses its connection, while {@code to} stays connected and gets no replies.
+     */
+    void blockConnections(NodeId from, NodeId to) {
+        cluster.network().blockConnections(from, to);
+        SimulatedProcess process = cluster.machine(from).process();
+        if (process != null && !from.equals(to)) {
+            process.link(to).onBlocked();
+        }
+    }
+
     /** Splits the nodes into two random groups. */
     void split() {
         split(shuffledNodes());

@@ -19,6 +19,7 @@ final class SimulatedLink {
     private static final long SHORTEST_RETRY_NANOS = 20 * Scenario.MILLIS;
     private static final long LONGEST_RETRY_NANOS = 1_000 * Scenario.MILLIS;
     private static final long CONNECT_TIMEOUT_NANOS = 1_000 * Scenario.MILLIS;
+    private static final long HEARTBEAT_TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
 
     private enum State {
         IDLE,
@@ -57,8 +58,7 @@ final class SimulatedLink {
     private void connect() {
         state = State.CONNECTING;
         Network network = cluster.network();
-        boolean isPartitioned =
-                network.isBlocked(owner.self(), peer) || network.isBlocked(peer, owner.self());
+        boolean isPartitioned = !network.canConnect(owner.self(), peer);
         long delay =
                 isPartitioned
                         ? CONNECT_TIMEOUT_NANOS
@@ -153,6 +153,19 @@ final class SimulatedLink {
                         }
                     });
         }
+    }
+
+    /** Breaks the connection if it is still blocked when its heartbeats time out. */
+    void onBlocked() {
+        schedule(
+                HEARTBEAT_TIMEOUT_NANOS,
+                "heartbeat timeout",
+                () -> {
+                    if (state == State.CONNECTED
+                            && !cluster.network().canConnect(owner.self(), peer)) {
+                        disconnect();
+                    }
+                });
     }
 
     /** Called when the retry delay ends, or when the peer has connected to this process. */
