@@ -1,0 +1,374 @@
+package coterie.simulator.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.consensus.paxos.Ballot;
+import coterie.consensus.paxos.PaxosMessage.Prepare;
+import coterie.consensus.paxos.PaxosMessage.Promise;
+import coterie.consensus.paxos.PaxosMessage.Refuse;
+import coterie.replication.Node;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Failure;
+import coterie.replication.api.Health;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.shard.RingSettings;
+import coterie.replication.strong.register.Condition;
+import coterie.replication.testkit.Network;
+import coterie.replication.testkit.VersionPlan;
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.Message;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.simulator.consensus.LogProtocol;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Breaks some links of a healthy cluster. The leader must settle, and the nodes that stay connected
+ * to each other must keep their leases and serve requests, as if the remaining node were down.
+ */
+final class LinkFaultCheck implements Interceptor {
+
+    private static final long TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
+    private static final long STEP_MILLIS = 20;
+
+    /** Covers the detection of the fault, and the replacement of a voter 30 s later. */
+    private static final long SETTLE_MILLIS = 50_000;
+
+    enum Fault {
+        CLOSED_PORT,
+        NO_OUTGOING_CONNECTIONS,
+        ONE_WAY_TO_PEER,
+        ONE_WAY_FROM_PEER,
+        BROKEN_LINK;
+
+        boolean isOfOneLink() {
+            return this != CLOSED_PORT && this != NO_OUTGOING_CONNECTIONS;
+        }
+    }
+
+    /** The victim. The peer of a single link is a follower, or for a non-voter the leader. */
+    enum Role {
+        LEADER,
+        FOLLOWER,
+        NON_VOTER
+    }
+
+    /** The nodes that hold elections as releases before 0.7.0 do. */
+    enum OldNodes {
+        NONE,
+        VICTIM,
+        PEER,
+        ALL_OTHERS,
+        /** A planted fault: no node has a pre-vote, although the cluster version is the latest. */
+        ALL
+    }
+
+    record Case(Fault fault, Role role, int voters, OldNodes oldNodes, long seed) {}
+
+    private final Case test;
+    private final SplittableRandom random;
+    private final SimulatedCluster cluster;
+    private final Set<NodeId> oldNodes = new TreeSet<>();
+    private final Set<NodeId> lostLeases = new TreeSet<>();
+    private final Set<Ballot> ballots = new TreeSet<>();
+    private final Set<String> failures = new LinkedHashSet<>();
+    private int requestCount;
+
+    LinkFaultCheck(Case test) {
+        this.test = test;
+        this.random = new SplittableRandom(test.seed);
+        this.cluster =
+                new SimulatedCluster(
+                        scenario(test),
+                        new TracedScheduler(new TraceHash((_, _, _) -> {})),
+                        random.split(),
+                        NodeObserver.NONE);
+    }
+
+    private static Scenario scenario(Case test) {
+        int size = test.voters + (test.role == Role.NON_VOTER || test.seed % 2 == 0 ? 1 : 0);
+        boolean isMixed = test.oldNodes != OldNodes.NONE && test.oldNodes != OldNodes.ALL;
+        Scenario base = Scenario.forTranscript(size, true);
+        MembershipChurn churn =
+                new MembershipChurn(
+                        true,
+                        true,
+                        0,
+                        0,
+                        1,
+                        test.voters,
+                        RingSettings.DEFAULT.leaseNanos(),
+                        MembershipChurn.MAX_DRIFT_PPM,
+                        false,
+                        LogProtocol.PAXOS,
+                        isMixed ? new VersionPlan(ClusterVersion.V0_6, false) : VersionPlan.LATEST);
+        return new Scenario(
+                test.seed,
+                base.ring(),
+                base.shards(),
+                base.keys(),
+                0,
+                0,
+                0,
+                base.maxRequestsInFlight(),
+                base.maxSiblings(),
+                Scenario.NetworkFaults.NONE,
+                Scenario.NodeFailures.NONE,
+                LatencyModel.STEADY,
+                base.repairConfig(),
+                churn,
+                PlantedFault.NONE);
+    }
+
+    /** Returns the failures. */
+    List<String> run() {
+        cluster.setInterceptor(this);
+        cluster.machines().forEach(Machine::start);
+        cluster.enableStrongKeys();
+        advanceMillis(10_000);
+        var _ = writeStrong(cluster.nodes().getFirst());
+        advanceMillis(random.nextLong(5_000, 10_000));
+
+        NodeId leader = Objects.requireNonNull(leaderOf(cluster.nodes().getFirst()));
+        List<NodeId> voters = node(leader).metadataLog().voters();
+        List<NodeId> followers = new ArrayList<>(voters);
+        followers.remove(leader);
+        Collections.shuffle(followers, random);
+        NodeId victim =
+                switch (test.role) {
+                    case LEADER -> leader;
+                    case FOLLOWER -> followers.getFirst();
+                    case NON_VOTER -> nodesExcept(voters).getFirst();
+                };
+        NodeId peer = test.role == Role.NON_VOTER ? leader : followers.getLast();
+        oldNodes.addAll(
+                switch (test.oldNodes) {
+                    case NONE -> List.of();
+                    case VICTIM -> List.of(victim);
+                    case PEER -> List.of(peer);
+                    case ALL_OTHERS -> nodesExcept(List.of(victim, peer));
+                    case ALL -> cluster.nodes();
+                });
+
+        lostLeases.clear();
+        breakLinks(victim, peer);
+        advanceMillis(SETTLE_MILLIS);
+        NodeId newLeader = leaderOf(nodesExcept(List.of(victim, peer)).getFirst());
+        boolean hasLostMajority = victim.equals(leader) && !test.fault.isOfOneLink();
+        boolean hasOldEnd = oldNodes.contains(victim) || oldNodes.contains(peer);
+        require(
+                leader.equals(newLeader) || hasLostMajority || hasOldEnd,
+                "a working leader was deposed");
+        checkService(nodesExcept(List.of(victim.equals(newLeader) ? peer : victim)));
+        checkReachability();
+        if (!test.fault.isOfOneLink()) {
+            checkCutOff(victim);
+        }
+
+        cluster.network().heal();
+        advanceMillis(15_000);
+        require(
+                Objects.equals(newLeader, leaderOf(victim)) || hasOldEnd,
+                "healing deposed the leader");
+        lostLeases.clear();
+        checkService(cluster.nodes());
+        checkReachability();
+        cluster.violations().toList().forEach(violation -> failures.add(violation.toString()));
+        return List.copyOf(failures);
+    }
+
+    private void breakLinks(NodeId victim, NodeId peer) {
+        NetworkPartitions partitions = new NetworkPartitions(cluster, random);
+        switch (test.fault) {
+            case CLOSED_PORT -> partitions.closePeerPort(victim);
+            case NO_OUTGOING_CONNECTIONS ->
+                    cluster.nodes().forEach(other -> partitions.blockConnections(victim, other));
+            case ONE_WAY_TO_PEER -> partitions.blockConnections(peer, victim);
+            case ONE_WAY_FROM_PEER -> partitions.blockConnections(victim, peer);
+            case BROKEN_LINK -> {
+                partitions.blockConnections(victim, peer);
+                partitions.blockConnections(peer, victim);
+            }
+        }
+    }
+
+    private void checkService(List<NodeId> connected) {
+        ballots.clear();
+        for (int round = 0; round < 4; round++) {
+            for (NodeId id : connected) {
+                expect(
+                        WriteOutcome.Written.class,
+                        write(id, newKey(), Quorum.Kind.STRICT),
+                        "a strict write through " + id);
+                expect(
+                        StrongOutcome.Changed.class,
+                        writeStrong(id),
+                        "a strong write through " + id);
+            }
+            advanceMillis(2_000);
+        }
+        NodeId leader = leaderOf(connected.getFirst());
+        for (NodeId id : connected) {
+            Command.OnBucket change =
+                    new Command.SetBucket("bucket-" + requestCount++, BucketProperties.DEFAULT);
+            expect(
+                    ProposalResult.Committed.class,
+                    await(listener ->
+                            node(id).changeBucket(
+                                            change,
+                                            TIMEOUT_NANOS,
+                                            (result, _) -> listener.accept(result))),
+                    "a bucket change through " + id);
+            require(leader != null && leader.equals(leaderOf(id)), id + " has another leader");
+            require(!lostLeases.contains(id), id + " lost its lease");
+        }
+        require(
+                ballots.stream().map(Ballot::node).noneMatch(connected::contains),
+                "the leader does not settle");
+    }
+
+    private void checkReachability() {
+        Network network = cluster.network();
+        for (NodeId from : cluster.nodes()) {
+            for (NodeId to : cluster.nodes()) {
+                boolean getsReplies = !network.isBlocked(from, to) && !network.isBlocked(to, from);
+                require(
+                        node(from).isReachable(to) == getsReplies,
+                        from
+                                + " takes "
+                                + to
+                                + (getsReplies ? " for unreachable" : " for reachable"));
+            }
+        }
+    }
+
+    private void checkCutOff(NodeId victim) {
+        require(node(victim).healthOf(victim) == Health.CUT_OFF, victim + " is not cut off");
+        Key key = newKey();
+        Object outcome = write(victim, key, Quorum.Kind.SLOPPY);
+        require(
+                outcome instanceof Failure.QuorumNotMet failure
+                        && failure.outcome() == Failure.Outcome.NOTHING_DONE
+                        && cluster.machines().stream()
+                                .allMatch(machine ->
+                                        machine.durableRecord(key).siblings().isAbsent()),
+                victim + " does not reject a write for which it lacks W");
+    }
+
+    private Object write(NodeId id, Key key, Quorum.Kind kind) {
+        PutRequest put =
+                new PutRequest(
+                        key,
+                        NamedValues.create("v", 0),
+                        null,
+                        3,
+                        new ReplicaCount.Exactly(2),
+                        kind,
+                        TIMEOUT_NANOS);
+        return await(listener -> node(id).ordinaryKeys().put(put, listener::accept));
+    }
+
+    private Object writeStrong(NodeId id) {
+        StrongRequest.Action change =
+                new StrongRequest.Change(Condition.Always.ALWAYS, NamedValues.create("v", 0));
+        StrongRequest request = new StrongRequest(newKey(), change, null, TIMEOUT_NANOS);
+        return await(listener -> node(id).strongKeys().execute(request, listener::accept));
+    }
+
+    /** Gives up before the request's timeout, which no request should have to wait for. */
+    private Object await(Consumer<Consumer<Object>> request) {
+        List<Object> outcomes = new ArrayList<>();
+        long deadline = cluster.scheduler().now() + TIMEOUT_NANOS / 2;
+        request.accept(outcomes::add);
+        while (outcomes.isEmpty() && cluster.scheduler().now() < deadline) {
+            advanceMillis(STEP_MILLIS);
+        }
+        return outcomes.isEmpty() ? "no response" : outcomes.getFirst();
+    }
+
+    private void advanceMillis(long millis) {
+        for (long elapsed = 0; elapsed < millis; elapsed += STEP_MILLIS) {
+            cluster.scheduler().time().advanceMillis(STEP_MILLIS);
+            for (SimulatedProcess process : cluster.processes()) {
+                if (!process.node().hasLease(process.clockNanos())) {
+                    lostLeases.add(process.self());
+                }
+            }
+        }
+    }
+
+    @Override
+    public boolean isCheckedByTest(Key key) {
+        return true;
+    }
+
+    /** An old node campaigns without asking, and rejects a pre-vote as an outdated ballot. */
+    @Override
+    public @Nullable Message alterOutgoing(NodeId from, NodeId to, Message message) {
+        if (!(message
+                instanceof
+                ConsensusMessage(var epoch, Prepare(var generation, var slot, Ballot ballot)))) {
+            return message;
+        }
+        if (ballot.round() != 0) {
+            ballots.add(ballot);
+        } else if (oldNodes.contains(from)) {
+            long incarnation = cluster.metadataChecker().voters().incarnationOf(to);
+            Promise support = new Promise(generation, slot, ballot, incarnation, null);
+            process(from).deliver(to, new ConsensusMessage(epoch, support));
+            return null;
+        } else if (oldNodes.contains(to) && !cluster.network().isBlocked(from, to)) {
+            Refuse rejection = new Refuse(generation, slot, ballot, new Ballot(1, to));
+            process(to).send(from, new ConsensusMessage(epoch, rejection));
+            return null;
+        }
+        return message;
+    }
+
+    private Key newKey() {
+        return Key.of("links", ("key-" + requestCount++).getBytes(UTF_8));
+    }
+
+    private List<NodeId> nodesExcept(List<NodeId> excluded) {
+        return cluster.nodes().stream().filter(id -> !excluded.contains(id)).toList();
+    }
+
+    private @Nullable NodeId leaderOf(NodeId id) {
+        return node(id).metadataLog().leader();
+    }
+
+    private Node node(NodeId id) {
+        return process(id).node();
+    }
+
+    private SimulatedProcess process(NodeId id) {
+        return Objects.requireNonNull(cluster.machine(id).process());
+    }
+
+    private void expect(Class<?> type, Object outcome, String request) {
+        require(type.isInstance(outcome), request + ": " + outcome);
+    }
+
+    private void require(boolean holds, String failure) {
+        if (!holds) {
+            failures.add(failure);
+        }
+    }
+}

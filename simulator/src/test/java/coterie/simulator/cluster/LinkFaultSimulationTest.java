@@ -1,0 +1,79 @@
+package coterie.simulator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.testkit.Seeds;
+import coterie.simulator.cluster.LinkFaultCheck.Case;
+import coterie.simulator.cluster.LinkFaultCheck.Fault;
+import coterie.simulator.cluster.LinkFaultCheck.OldNodes;
+import coterie.simulator.cluster.LinkFaultCheck.Role;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Runs the {@link LinkFaultCheck}. */
+class LinkFaultSimulationTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "CLOSED_PORT, FOLLOWER, 3, NONE",
+        "CLOSED_PORT, LEADER, 3, VICTIM",
+        "ONE_WAY_TO_PEER, LEADER, 5, NONE",
+        "BROKEN_LINK, LEADER, 3, ALL_OTHERS"
+    })
+    void aConnectedMajorityStaysAvailable(Fault fault, Role role, int voters, OldNodes oldNodes) {
+        assertThat(new LinkFaultCheck(new Case(fault, role, voters, oldNodes, 1)).run()).isEmpty();
+    }
+
+    @Test
+    @Tag("ci")
+    void aConnectedMajorityStaysAvailableInEveryCombination() {
+        runAllCombinations(new Seeds(1, 1));
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("consensus")
+    void aConnectedMajorityStaysAvailableForManySeeds() {
+        runAllCombinations(Seeds.fromPropertyOrFirst(10));
+    }
+
+    @ParameterizedTest
+    @Tag("ci")
+    @CsvSource({"CLOSED_PORT, FOLLOWER", "BROKEN_LINK, LEADER"})
+    void electionsWithoutAPreVoteAreDetected(Fault fault, Role role) {
+        assertThat(new LinkFaultCheck(new Case(fault, role, 3, OldNodes.ALL, 1)).run())
+                .contains("the leader does not settle");
+    }
+
+    private static void runAllCombinations(Seeds seeds) {
+        List<String> failures = new ArrayList<>();
+        for (long seed : seeds) {
+            for (Case test : combinations(new SplittableRandom(seed))) {
+                List<String> found = new LinkFaultCheck(test).run();
+                if (!found.isEmpty()) {
+                    failures.add("seed " + seed + ", " + test + ": " + found);
+                }
+            }
+        }
+        assertThat(String.join("\n", failures)).isEmpty();
+    }
+
+    private static List<Case> combinations(SplittableRandom random) {
+        List<Case> cases = new ArrayList<>();
+        for (Fault fault : Fault.values()) {
+            for (Role role : Role.values()) {
+                for (OldNodes oldNodes : EnumSet.complementOf(EnumSet.of(OldNodes.ALL))) {
+                    cases.add(new Case(fault, role, 3, oldNodes, random.nextInt(1_000_000)));
+                    cases.add(new Case(fault, role, 5, oldNodes, random.nextInt(1_000_000)));
+                }
+            }
+        }
+        return cases;
+    }
+}
