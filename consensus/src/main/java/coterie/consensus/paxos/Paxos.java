@@ -156,7 +156,7 @@ public final class Paxos implements Voter {
         } else if (response instanceof CountedResponse countedResponse
                 && !log.voters().admits(from, countedResponse.incarnation())) {
             effects.recordEvent(LogEvent.UNADMITTED_VOTE);
-        } else if (response.ballot().isPreVote() && !(response instanceof Unadmitted)) {
+        } else if (response instanceof Promise && response.ballot().isPreVote()) {
             proposer.onPreVoteResponse(from, effects);
         } else {
             dispatchToProposer(from, response, effects);

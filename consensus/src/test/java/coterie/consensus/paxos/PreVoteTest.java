@@ -51,7 +51,7 @@ class PreVoteTest {
     }
 
     @Test
-    void theRejectionOfAnOlderReleaseCountsAsSupport() {
+    void theRejectionOfAnOlderReleaseIsNoSupport() {
         fixture.peersSupportPreVotes = false;
         fixture.advanceMillis(5_000)
                 .receive(
@@ -62,6 +62,6 @@ class PreVoteTest {
                                 new Ballot(0, N1),
                                 new Ballot(1, N3)));
 
-        assertThat(promised()).isEqualTo(new Ballot(1, N1));
+        assertThat(promised()).isEqualTo(Ballot.NONE);
     }
 }
