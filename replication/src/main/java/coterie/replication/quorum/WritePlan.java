@@ -98,7 +98,7 @@ record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Targ
                 round =
                         round.withState(
                                 target,
-                                shard.canSendTo(target.node())
+                                shard.isReachable(target.node())
                                         ? ReplicaState.FULL
                                         : ReplicaState.UNREACHABLE);
             }

@@ -81,11 +81,14 @@ public final class PeerMonitor {
 
     public Availability availabilityOf(NodeId member) {
         PeerState state = stateOf(member);
-        if (state.isDisconnected) {
+        boolean isReachable = node.isReachable(member);
+        // Behind a closed port, this node's connections stay open, but no reply can arrive.
+        if (state.isDisconnected
+                || (!isReachable && node.routingHealthOf(node.self()) == Health.CUT_OFF)) {
             return Availability.DOWN;
         }
         Health health = node.routingHealthOf(member);
-        if (!node.isReachable(member)
+        if (!isReachable
                 || health.isDiskUnusable()
                 || (state.isReplyPending
                         && state.silenceNanos(now()) >= UNRESPONSIVE_AFTER_NANOS)) {

@@ -178,6 +178,12 @@ final class LinkFaultCheck implements Interceptor {
                 "a working leader was deposed");
         checkService(nodesExcept(List.of(victim.equals(newLeader) ? peer : victim)));
         checkReachability();
+        for (SimulatedProcess process : cluster.processes()) {
+            require(
+                    process.node().hasLease(process.clockNanos())
+                            || process.node().clockStatus().stale(),
+                    process.self() + " does not report that it has lost the leader");
+        }
         if (!test.fault.isOfOneLink()) {
             checkCutOff(victim);
         }

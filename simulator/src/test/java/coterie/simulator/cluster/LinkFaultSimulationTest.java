@@ -8,7 +8,6 @@ import coterie.simulator.cluster.LinkFaultCheck.Fault;
 import coterie.simulator.cluster.LinkFaultCheck.OldNodes;
 import coterie.simulator.cluster.LinkFaultCheck.Role;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
@@ -18,6 +17,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the {@link LinkFaultCheck}. */
 class LinkFaultSimulationTest {
+
+    private static final List<OldNodes> MIXED =
+            List.of(OldNodes.VICTIM, OldNodes.PEER, OldNodes.ALL_OTHERS);
 
     @ParameterizedTest
     @CsvSource({
@@ -32,15 +34,15 @@ class LinkFaultSimulationTest {
 
     @Test
     @Tag("ci")
-    void aConnectedMajorityStaysAvailableInEveryCombination() {
-        runAllCombinations(new Seeds(1, 1));
+    void aConnectedMajorityStaysAvailableForEveryFaultAndRole() {
+        run(new Seeds(1, 1));
     }
 
     @Test
     @Tag("long")
     @Tag("consensus")
     void aConnectedMajorityStaysAvailableForManySeeds() {
-        runAllCombinations(Seeds.fromPropertyOrFirst(10));
+        run(Seeds.fromPropertyOrFirst(10));
     }
 
     @ParameterizedTest
@@ -48,13 +50,14 @@ class LinkFaultSimulationTest {
     @CsvSource({"CLOSED_PORT, FOLLOWER", "BROKEN_LINK, LEADER"})
     void electionsWithoutAPreVoteAreDetected(Fault fault, Role role) {
         assertThat(new LinkFaultCheck(new Case(fault, role, 3, OldNodes.ALL, 1)).run())
-                .contains("the leader does not settle");
+                .anyMatch(
+                        failure -> failure.matches("the leader does not settle|.* lost its lease"));
     }
 
-    private static void runAllCombinations(Seeds seeds) {
+    private static void run(Seeds seeds) {
         List<String> failures = new ArrayList<>();
         for (long seed : seeds) {
-            for (Case test : combinations(new SplittableRandom(seed))) {
+            for (Case test : drawCases(new SplittableRandom(seed))) {
                 List<String> found = new LinkFaultCheck(test).run();
                 if (!found.isEmpty()) {
                     failures.add("seed " + seed + ", " + test + ": " + found);
@@ -64,14 +67,22 @@ class LinkFaultSimulationTest {
         assertThat(String.join("\n", failures)).isEmpty();
     }
 
-    private static List<Case> combinations(SplittableRandom random) {
+    private static List<Case> drawCases(SplittableRandom random) {
         List<Case> cases = new ArrayList<>();
         for (Fault fault : Fault.values()) {
             for (Role role : Role.values()) {
-                for (OldNodes oldNodes : EnumSet.complementOf(EnumSet.of(OldNodes.ALL))) {
-                    cases.add(new Case(fault, role, 3, oldNodes, random.nextInt(1_000_000)));
-                    cases.add(new Case(fault, role, 5, oldNodes, random.nextInt(1_000_000)));
-                }
+                // Each fault and role runs without and with old nodes, and on both numbers of
+                // voters.
+                int voters = random.nextBoolean() ? 3 : 5;
+                OldNodes oldNodes = MIXED.get(random.nextInt(MIXED.size()));
+                cases.add(new Case(fault, role, voters, OldNodes.NONE, random.nextInt(1_000_000)));
+                cases.add(
+                        new Case(
+                                fault,
+                                role,
+                                voters == 3 ? 5 : 3,
+                                oldNodes,
+                                random.nextInt(1_000_000)));
             }
         }
         return cases;

@@ -134,10 +134,15 @@ final class LivenessTable {
     }
 
     void onDisconnected(MemberLiveness liveness) {
+        onLinkBroken(liveness);
+        suspect(liveness);
+    }
+
+    /** Makes the member unreachable for this node alone, until it replies to a ping. */
+    void onLinkBroken(MemberLiveness liveness) {
         boolean wasReachable = liveness.isReachable();
         liveness.onDisconnected(port.nanos());
         notifyIfReachabilityChanged(liveness, wasReachable);
-        suspect(liveness);
     }
 
     void onPingReply(MemberLiveness liveness, long pingSentAtNanos) {

@@ -5,8 +5,10 @@ import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,10 @@ final class Prober {
     private final LocalHealth health;
     private final ProbeOrder order;
     private final PendingPings pings;
+
+    /** The number of unanswered pings to each member that only a relay has reached. */
+    private final Map<NodeId, Integer> unansweredPings = new TreeMap<>();
+
     private @Nullable Probe currentProbe;
     private long sequence;
 
@@ -82,6 +88,7 @@ final class Prober {
 
     private void probeNextMember() {
         finishProbe();
+        checkSilentLinks();
         long intervalNanos = health.scaleInterval(settings.probeIntervalNanos());
         MemberLiveness target = order.next();
         if (target != null) {
@@ -105,6 +112,23 @@ final class Prober {
             boolean failedWithoutRelays = !probe.hasRelays && !probe.target.isDisconnected();
             health.degrade(failedWithoutRelays ? 1 : probe.pendingRelays.size());
             livenessTable.suspect(probe.target);
+        }
+    }
+
+    /**
+     * A member that cannot connect to this node is alive and accepts connections, but its replies
+     * never arrive. It is pinged in each interval, until it replies or the first ping has expired.
+     */
+    private void checkSilentLinks() {
+        for (NodeId member : List.copyOf(unansweredPings.keySet())) {
+            MemberLiveness liveness = livenessTable.get(member);
+            if (liveness == null || !liveness.isReachable()) {
+                unansweredPings.remove(member);
+            } else if (unansweredPings.merge(member, 1, Integer::sum) > PING_EXPIRY_INTERVALS) {
+                livenessTable.onLinkBroken(liveness);
+            } else {
+                ping(liveness, null);
+            }
         }
     }
 
@@ -195,6 +219,7 @@ final class Prober {
         if (!livenessTable.contains(ping.target())) {
             return null;
         }
+        unansweredPings.remove(from);
         livenessTable.onPingReply(ping.target(), ping.sentAtNanos());
         PendingPings.RelayRequest relayRequest = ping.relayRequest();
         if (relayRequest != null) {
@@ -253,6 +278,7 @@ final class Prober {
             probe.pendingRelays.remove(from);
             if (reply.reached() && acknowledgeProbe(reply.id())) {
                 port.recordEvent(Event.INDIRECT_PROBE_SUCCEEDED);
+                unansweredPings.putIfAbsent(probe.target.member(), 1);
             }
         }
     }

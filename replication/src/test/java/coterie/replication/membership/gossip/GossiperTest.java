@@ -175,6 +175,42 @@ class GossiperTest {
     }
 
     @Test
+    void memberThatOnlyRelaysReachIsAliveButUnreachableUntilItReplies() {
+        Gossiper gossiper = fixture.gossiper(3);
+        gossiper.start();
+        while (!fixture.events.contains(Event.INDIRECT_PROBE_SUCCEEDED)) {
+            replyOnlyAsN2(gossiper, 1);
+        }
+        replyOnlyAsN2(gossiper, 80);
+        assertThat(gossiper.isReachable(N3)).isTrue();
+
+        replyOnlyAsN2(gossiper, 10);
+        gossiper.onConnected(N3);
+        gossiper.onMessage(N3, ping());
+        assertThat(gossiper.isReachable(N3)).isFalse();
+        assertThat(gossiper.stateOf(N3)).isEqualTo(Rumour.State.ALIVE);
+
+        gossiper.onMessage(N3, fixture.pongTo(fixture.lastSent(Gossip.Ping.class, N3)));
+        replyOnlyAsN2(gossiper, 80);
+        assertThat(gossiper.isReachable(N3)).isTrue();
+    }
+
+    private void replyOnlyAsN2(Gossiper gossiper, int tenthsOfASecond) {
+        for (int step = 0; step < tenthsOfASecond; step++) {
+            fixture.sent.clear();
+            fixture.advanceTime(SECOND / 10);
+            for (GossipFixture.Sent sent : List.copyOf(fixture.sent)) {
+                if (sent.to().equals(N2) && sent.message() instanceof Gossip.Ping ping) {
+                    gossiper.onMessage(N2, fixture.pongTo(ping));
+                } else if (sent.message() instanceof Gossip.PingRequest request) {
+                    gossiper.onMessage(
+                            N2, new Gossip.PingResult(request.id(), Epoch.FIRST, true, List.of()));
+                }
+            }
+        }
+    }
+
+    @Test
     void relayRequestIsRejectedWhileTooManyPingsArePending() {
         Gossiper gossiper = fixture.gossiper(3);
         for (int i = 0; i <= PendingPings.MAX_PENDING; i++) {
