@@ -68,7 +68,7 @@ public final class ElectionTimer {
 
     /**
      * Schedules a retry with exponential backoff, after this node lost an election or its
-     * leadership.
+     * leadership, or the leader has left the voters.
      */
     public void backOff(long nowNanos) {
         isTakingOver = false;

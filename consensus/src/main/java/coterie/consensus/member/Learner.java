@@ -139,6 +139,11 @@ public final class Learner {
         } else {
             electionTimer.onLeaderMessage(proposer, effects.nowNanos());
             learn(entry, effects);
+            // It has removed itself from the voters. Waiting for its silence would end short
+            // leases.
+            if (!log.voters().contains(proposer)) {
+                electionTimer.backOff(effects.nowNanos());
+            }
         }
     }
 
