@@ -207,15 +207,10 @@ record ConsensusDemos(LogProtocol protocol) {
         cluster.heal();
         cluster.advanceMillis(1_000);
         return cluster.toTrace(
-                protocol == LogProtocol.PAXOS
-                        ? """
-                        n3 is isolated, and promises a higher ballot to itself. When it returns, that ballot
-                        deposes a healthy leader.
-                        """
-                        : """
-                        n3 is isolated and tries to lead. Its pre-vote fails and changes nothing, so it does
-                        not depose the leader when it returns.
-                        """);
+                """
+                n3 is isolated and tries to lead. Its pre-vote fails and changes nothing, so it does
+                not depose the leader when it returns.
+                """);
     }
 
     /** The scenario in figure 8 of the Raft paper. */

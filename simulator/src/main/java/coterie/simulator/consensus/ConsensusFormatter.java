@@ -63,6 +63,8 @@ final class ConsensusFormatter {
 
     private static String details(PaxosMessage message) {
         return switch (message) {
+            case PaxosMessage.Prepare m when m.ballot().isPreVote() -> m.ballot() + " (pre-vote)";
+            case PaxosMessage.Promise m when m.ballot().isPreVote() -> m.ballot() + " (pre-vote)";
             case PaxosMessage.Prepare m -> m.ballot() + " from slot " + m.slot();
             case PaxosMessage.Promise m -> m.ballot() + ", " + of(m.accepted());
             case PaxosMessage.Accept m -> ballotAndSlot(m) + " " + of(m.entry());

@@ -60,7 +60,9 @@ final class ConsensusNemesis {
                 1 + random.nextLong(scenario.maxFailureIntervalNanos()),
                 () -> {
                     if (cluster.time.nanos() < scenario.failurePhaseNanos()) {
-                        performRandomAction(anyHost());
+                        ConsensusHost host = anyHost();
+                        maybeTakeOver(host);
+                        performRandomAction(host);
                         scheduleNextAction();
                     }
                 });
@@ -69,6 +71,17 @@ final class ConsensusNemesis {
     private ConsensusHost anyHost() {
         List<ConsensusHost> hosts = cluster.hosts();
         return hosts.get(random.nextInt(hosts.size()));
+    }
+
+    /**
+     * A takeover from a sick leader skips the pre-vote in Paxos. Without takeovers, the competing
+     * leaders that put safety to the test would be rare.
+     */
+    private void maybeTakeOver(ConsensusHost host) {
+        LogNode node = host.node();
+        if (node != null && scenario.protocol() == LogProtocol.PAXOS && random.nextInt(4) == 0) {
+            node.expireElectionTimeout(cluster.time.nanos());
+        }
     }
 
     private void performRandomAction(ConsensusHost host) {
@@ -105,7 +118,11 @@ final class ConsensusNemesis {
             host.crash();
             long maxDowntimeMillis = random.nextBoolean() ? 20 : 2_000;
             cluster.time.schedule(
-                    random.nextLong(maxDowntimeMillis * ConsensusScenario.MILLIS), host::start);
+                    random.nextLong(maxDowntimeMillis * ConsensusScenario.MILLIS),
+                    () -> {
+                        host.start();
+                        maybeTakeOver(host);
+                    });
         }
     }
 

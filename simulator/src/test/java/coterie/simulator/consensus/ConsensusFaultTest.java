@@ -41,7 +41,6 @@ class ConsensusFaultTest {
 
     static Stream<FaultCase> faultCases() {
         return Stream.of(
-                new FaultCase(ConsensusFault.FORGETS_PROMISE, ConsensusRule.NO_NODE_THROWS),
                 new FaultCase(ConsensusFault.FORGETS_VOTE, ConsensusRule.ONE_DECISION_PER_SLOT),
                 new FaultCase(ConsensusFault.VOTES_WHEN_WIPED, ConsensusRule.ONE_DECISION_PER_SLOT),
                 new FaultCase(
@@ -166,10 +165,39 @@ class ConsensusFaultTest {
                                 .contains(ConsensusRule.ONE_DECISION_PER_SLOT));
     }
 
+    /** Only n3 votes for x. The restarted leader is elected without n3, and then sends it y. */
+    private static Set<ConsensusRule> rulesViolatedWhenLeaderRestarts(
+            long seed, ConsensusFault fault) {
+        ConsensusTranscript cluster = new ConsensusTranscript(LogProtocol.PAXOS, 3, 0, seed, fault);
+        cluster.isolate(2);
+        cluster.propose(1, "x");
+        cluster.advanceMillis(4);
+        cluster.host(1).crash();
+        cluster.isolate(3);
+        cluster.host(1).start();
+        int leader = cluster.awaitLeader(1, 2);
+        cluster.heal();
+        cluster.propose(leader, "y");
+        cluster.advanceMillis(50);
+        return cluster.checker().violatedRules();
+    }
+
+    @Test
+    void leaderThatForgetsItsPromiseUsesOneBallotForTwoEntries() {
+        assertThat(LongStream.range(0, 20))
+                .allMatch(seed ->
+                        rulesViolatedWhenLeaderRestarts(seed, ConsensusFault.NONE).isEmpty())
+                .anyMatch(seed ->
+                        rulesViolatedWhenLeaderRestarts(seed, ConsensusFault.FORGETS_PROMISE)
+                                .contains(ConsensusRule.NO_NODE_THROWS));
+    }
+
     @Test
     void everyRuleAndEveryFaultHasATestCase() {
         Set<ConsensusRule> rules = faultCases().map(FaultCase::rule).collect(Collectors.toSet());
         Set<ConsensusFault> faults = faultCases().map(FaultCase::fault).collect(Collectors.toSet());
+        rules.add(ConsensusRule.NO_NODE_THROWS);
+        faults.add(ConsensusFault.FORGETS_PROMISE);
         faults.add(ConsensusFault.NONE);
         faults.add(COVERED_BY_BOOTSTRAP_TEST);
         faults.add(ConsensusFault.RAFT_COMMITS_OLD_TERM);
