@@ -8,7 +8,6 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.shard.RingSettings;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
@@ -229,15 +228,6 @@ final class PlainOracle {
                         .allMatch(node -> timeline.isCalm(node, request.startNanos()))) {
             return;
         }
-        boolean lacksLease =
-                outcome instanceof Failure.NoLease
-                        || (outcome instanceof Failure.QuorumNotMet notMet
-                                && notMet.replicas().stream()
-                                        .anyMatch(report ->
-                                                report.state() == Failure.ReplicaState.NO_LEASE));
-        if (lacksLease && mayAwaitElection(request)) {
-            return;
-        }
         List<NodeId> healthy =
                 cluster.servingProcesses().stream()
                         .map(SimulatedProcess::self)
@@ -260,16 +250,6 @@ final class PlainOracle {
                         "has the healthy nodes " + healthy + ", but got " + outcome);
             }
         }
-    }
-
-    /** A ring change can replace the leader. Only the default lease covers that election. */
-    private boolean mayAwaitElection(PlainRequest request) {
-        return cluster.scenario().churn().leaseNanos() < RingSettings.DEFAULT.leaseNanos()
-                && timeline
-                        .statesSince(
-                                request.startNanos() - PlainTimeline.CALM_MILLIS * Scenario.MILLIS)
-                        .stream()
-                        .anyMatch(state -> state.membership().pendingChange() != null);
     }
 
     private boolean hasQuorum(
