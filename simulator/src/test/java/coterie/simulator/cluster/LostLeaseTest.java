@@ -10,15 +10,64 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReplicaCount;
+import coterie.replication.membership.ClockStatus;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.RepairRequest;
+import coterie.ring.NodeId;
+import coterie.ring.RingChange;
 import coterie.storage.KeyRange;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Requests through a node whose ring lease has expired. */
+/** When ring leases expire, and what a node does without one. */
 class LostLeaseTest {
+
+    @Test
+    void shortLeasesOutlastTheDepartureOfTheLeader() {
+        FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+        NodeId leader = cluster.node(0).metadataLog().leader();
+        Command leave = new Command.Begin(new RingChange.Leave(leader, false), null);
+        cluster.node(0).propose(leave, TIMEOUT_NANOS, _ -> {});
+
+        for (int step = 0; step < 1_000; step++) {
+            cluster.advanceMillis(20);
+            assertThat(cluster.simulation.processes())
+                    .allMatch(process ->
+                            process.self().equals(leader)
+                                    || process.node().hasLease(process.clockNanos()));
+        }
+        assertThat(cluster.simulation.nodes()).doesNotContain(leader);
+    }
+
+    /** Missing or stale cluster time makes the verdict degraded. */
+    @Test
+    void votersThatCannotVoteAreReportedOnceTheyAreAMajority() {
+        FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+        List<Machine> wiped =
+                cluster.node(0).metadataLog().voters().stream()
+                        .limit(2)
+                        .map(cluster.simulation::machine)
+                        .toList();
+        wiped.forEach(Machine::crash);
+        for (Machine machine : wiped) {
+            machine.wipe(IntStream.range(0, machine.shardCount()).boxed().toList());
+            machine.start();
+        }
+        cluster.advanceMillis(10_000);
+
+        for (int node = 0; node < cluster.machines.size(); node++) {
+            ClockStatus status = cluster.node(node).clockStatus();
+            assertThat(
+                            wiped.contains(cluster.machines.get(node))
+                                    ? status.missing()
+                                    : status.stale())
+                    .isTrue();
+        }
+    }
 
     @ParameterizedTest
     @EnumSource(names = {"SLOPPY", "STRICT"})
