@@ -94,6 +94,8 @@ public final class ReplicaTrust {
     }
 
     /**
+     * The state for one request.
+     *
      * @param n the request's N, which matters if it is lower than the bucket's
      */
     public State stateOf(PartitionId partition, String bucket, int n) {
@@ -298,6 +300,8 @@ public final class ReplicaTrust {
     }
 
     /**
+     * Makes a damaged partition whole or lost.
+     *
      * @param n the largest N whose replicas all lack records, or 0
      */
     public void onAssessed(PartitionId partition, int n) {
