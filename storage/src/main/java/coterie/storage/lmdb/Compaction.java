@@ -37,7 +37,7 @@ final class Compaction implements LmdbTables.Observer {
     private static final long STEP_BYTES = 4L << 20;
     private static final int ROW_OVERHEAD_BYTES = 64;
     private static final List<ShardTable> TABLES = List.of(ShardTable.values());
-    private static final List<String> FILES = List.of(LmdbTables.FILE_NAME, "lock.mdb");
+    private static final List<String> FILES = List.of(LmdbTables.FILE_NAME, LockFile.FILE_NAME);
 
     private final LmdbTables source;
     private final Path shardDirectory;
@@ -164,7 +164,7 @@ final class Compaction implements LmdbTables.Observer {
                 byte[] key = new byte[cursor.key().remaining()];
                 cursor.key().get(cursor.key().position(), key);
                 bytes += ROW_OVERHEAD_BYTES + key.length + cursor.value().remaining();
-                transaction.append(table, cursor.key(), cursor.value());
+                transaction.append(table, key, cursor.value());
                 if (bytes >= STEP_BYTES) {
                     return new Position(position.tableIndex(), key);
                 }
@@ -206,7 +206,7 @@ final class Compaction implements LmdbTables.Observer {
         }
         try {
             copy.write(transaction -> changes.accept(new CopiedRowsFilter(transaction, position)));
-        } catch (IOException e) {
+        } catch (IOException | CorruptShardException e) {
             onAbort("the copy could not be written: " + e.getMessage());
         }
     }

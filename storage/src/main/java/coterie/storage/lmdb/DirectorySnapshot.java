@@ -120,7 +120,7 @@ public final class DirectorySnapshot implements AutoCloseable {
         long rows = unwritten.values().stream().mapToLong(ShardSnapshot::bufferedRows).sum();
         for (LmdbView view : views) {
             for (ShardTable table : ShardTable.CHECKSUMMED) {
-                rows += view.stat(table).entries;
+                rows += view.commit().rows(table);
             }
         }
         return rows;

@@ -50,7 +50,7 @@ final class FileSalvage {
             DurableFile.syncDirectory(directory);
             Files.move(data, DurableFile.createDirectories(keptIn).resolve(LmdbTables.FILE_NAME));
             DurableFile.syncDirectory(keptIn);
-            Files.deleteIfExists(directory.resolve(AccessTrace.FILE_NAME));
+            Files.deleteIfExists(directory.resolve(StartCounter.FILE_NAME));
             return result;
         } finally {
             cleanUp(directory);

@@ -52,16 +52,48 @@ final class LmdbPage {
                             && offset + NODE_HEADER_BYTES <= bytes.limit()
                             && bytes.getChar(offset + 6) <= MAX_KEY_BYTES,
                     "has missing or overlapping rows");
-            end += NODE_HEADER_BYTES + bytes.getChar(offset + 6);
-            if (isLeaf) {
-                end +=
-                        bytes.getChar(offset + 4) == LARGE_VALUE
-                                ? Long.BYTES
-                                : Integer.toUnsignedLong(bytes.getInt(offset));
-            }
-            end += end % 2;
+            end += nodeBytes(bytes, offset, isLeaf);
         }
         require(end == bytes.limit(), "has missing or overlapping rows");
+    }
+
+    static long nodeBytes(ByteBuffer page, int offset, boolean isLeaf) {
+        long length = NODE_HEADER_BYTES + (long) page.getChar(offset + 6);
+        if (isLeaf) {
+            length +=
+                    page.getChar(offset + 4) == LARGE_VALUE
+                            ? Long.BYTES
+                            : Integer.toUnsignedLong(page.getInt(offset));
+        }
+        return length + (length & 1);
+    }
+
+    /**
+     * Returns the bytes of a page's nodes, after checking that they lie in the page and add up to
+     * what its header says. That is cheaper than the constructor's check, and enough to keep LMDB
+     * within the page.
+     */
+    static long usedBytes(long number, ByteBuffer page, boolean isLeaf) {
+        int offsetsEnd = page.getChar(12);
+        int start = page.getChar(14);
+        boolean isValid = offsetsEnd % 2 == 0 && offsetsEnd <= start && start <= page.limit();
+        long sum = 0;
+        for (int at = HEADER_BYTES; isValid && at < offsetsEnd; at += 2) {
+            int offset = page.getChar(at);
+            long length =
+                    offset + NODE_HEADER_BYTES <= page.limit()
+                            ? nodeBytes(page, offset, isLeaf)
+                            : NODE_HEADER_BYTES;
+            isValid =
+                    offset >= start
+                            && offset + length <= page.limit()
+                            && (!isLeaf || page.getChar(offset + 4) <= LARGE_VALUE);
+            sum += length;
+        }
+        if (!isValid || start + sum != page.limit()) {
+            throw new CorruptShardException("page " + number + " has missing or overlapping rows");
+        }
+        return sum;
     }
 
     static void requireHeader(long number, ByteBuffer bytes, int type) {
@@ -80,9 +112,13 @@ final class LmdbPage {
         return offsets.length;
     }
 
+    int keyOffset(int node) {
+        return offsets[node] + NODE_HEADER_BYTES;
+    }
+
     byte[] key(int node) {
         byte[] key = new byte[bytes.getChar(offsets[node] + 6)];
-        bytes.get(offsets[node] + NODE_HEADER_BYTES, key);
+        bytes.get(keyOffset(node), key);
         return key;
     }
 

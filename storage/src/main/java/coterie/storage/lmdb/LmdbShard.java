@@ -53,16 +53,15 @@ record LmdbShard(
         String name = directory.getFileName().toString();
         Compaction.deleteLeftovers(directory);
         FileSalvage.cleanUp(directory);
-        AccessTrace trace = new AccessTrace(Files.createDirectories(directory));
-        int failedStarts = trace.beginStart();
-        boolean isSuspect = failedStarts >= AccessTrace.MAX_FAILED_STARTS;
+        StartCounter starts = new StartCounter(Files.createDirectories(directory));
+        int failedStarts = starts.beginStart();
+        boolean isSuspect = failedStarts >= StartCounter.MAX_FAILED_STARTS;
         LmdbTables tables;
         try {
-            StartupCheck.run(directory, trace, isSuspect);
-            tables = LmdbTables.open(directory, settings, trace);
+            StartupCheck.run(directory, isSuspect);
+            tables = LmdbTables.open(directory, settings);
         } catch (IOException | RuntimeException e) {
-            trace.cancelStart(failedStarts);
-            trace.close();
+            starts.cancelStart(failedStarts);
             throw e;
         }
         Prefetcher prefetcher =
@@ -87,15 +86,15 @@ record LmdbShard(
                             partitioner,
                             settings);
             tables.setValidatesWrites(false);
-            trace.onStarted();
-            threads.setCorruptionListener(trace::onCorruption);
+            starts.onStarted();
+            threads.setCorruptionListener(starts::onCorruption);
             threads.start(engine.writer());
             return new LmdbShard(engine, tables, threads, directory, settings, diskSpace);
         } catch (IOException | RuntimeException e) {
             if (e instanceof CorruptShardException) {
-                trace.onCorruption();
+                starts.onCorruption();
             } else if (e instanceof IOException || e instanceof UncheckedIOException) {
-                trace.cancelStart(failedStarts);
+                starts.cancelStart(failedStarts);
             }
             threads.abandon();
             tables.close();

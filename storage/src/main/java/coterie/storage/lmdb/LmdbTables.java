@@ -1,6 +1,7 @@
 package coterie.storage.lmdb;
 
 import coterie.storage.ShardTable;
+import coterie.storage.core.ClosedStoreException;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
@@ -20,22 +21,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
-import org.lmdbjava.EnvInfo;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.PutFlags;
-import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
 /**
  * The LMDB environment of one shard.
  *
  * <p>Commits use LMDB's defaults, which sync the data pages and then the meta page, so the data is
- * durable when {@link #commit} returns. Only one thread commits.
+ * durable when {@link #commit} returns. Only one thread commits. Readers do not call LMDB, but
+ * share the last {@link PinnedCommit}.
  */
 final class LmdbTables implements SortedTables {
 
@@ -45,16 +46,15 @@ final class LmdbTables implements SortedTables {
 
     private static final int VIEW_COUNT = Reader.values().length + Prefetcher.THREADS + 2;
 
-    /**
-     * One reader slot per view, plus slots for pinned commits and for LMDB's command-line tools.
-     */
-    private static final int MAX_READERS = VIEW_COUNT + 13;
+    /** Each view may pin another commit, while the last one is being replaced. */
+    private static final int MAX_READERS = VIEW_COUNT + 2;
 
     private static final int MAX_TABLES = 16;
 
     // Replaced by a compaction, which holds this object's monitor and the locks of all views.
     private Env<ByteBuffer> env;
     private FileChannel file;
+    private DataFile dataFile;
     private Dbi<ByteBuffer> catalogue;
     private Map<ShardTable, Dbi<ByteBuffer>> tables = new EnumMap<>(ShardTable.class);
 
@@ -64,13 +64,16 @@ final class LmdbTables implements SortedTables {
     private final List<LmdbView> views = new ArrayList<>();
 
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(512);
-    private final AccessTrace trace;
     private final ResidentView residentView;
-    private final AccessTrace.Recorder writeTrace;
-    private final long pageBytes;
+    private final int pageBytes;
     private final long mapMaxBytes;
     private volatile long mapBytes;
-    private volatile long endBytes;
+    private volatile @Nullable PinnedCommit lastCommit;
+
+    /** Why there is no last commit. LMDB is then only closed. */
+    private volatile @Nullable RuntimeException failure;
+
+    private long freeListDueNanos = System.nanoTime();
     private volatile TableUsage lastUsage = new TableUsage(0, 0, 0);
     private @Nullable Observer observer;
     private boolean isClosed;
@@ -90,10 +93,9 @@ final class LmdbTables implements SortedTables {
         void onAbort(String reason);
     }
 
-    private LmdbTables(Env<ByteBuffer> env, FileChannel file, long mapMaxBytes, AccessTrace trace) {
+    private LmdbTables(Env<ByteBuffer> env, FileChannel file, DataFile dataFile, long mapMaxBytes) {
         this.file = file;
-        this.trace = trace;
-        this.writeTrace = trace.recorder(VIEW_COUNT);
+        this.dataFile = dataFile;
         this.env = env;
         this.mapMaxBytes = mapMaxBytes;
         for (ShardTable table : ShardTable.values()) {
@@ -102,7 +104,11 @@ final class LmdbTables implements SortedTables {
         catalogue = env.openDbi((String) null);
         pageBytes = env.stat().pageSize;
         while (views.size() < VIEW_COUNT) {
-            views.add(new LmdbView(env.txnRead(), tables, trace.recorder(views.size()), pageBytes));
+            int slots =
+                    views.size() < Reader.values().length
+                            ? ResidentPages.MANY_SLOTS
+                            : ResidentPages.FEW_SLOTS;
+            views.add(new LmdbView(this::lastCommit, new ResidentPages(slots, true)));
         }
         for (Reader reader : Reader.values()) {
             viewsByReader.put(reader, views.get(viewsByReader.size()));
@@ -118,14 +124,10 @@ final class LmdbTables implements SortedTables {
      * @throws IOException if LMDB cannot open its files
      */
     static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
-        return open(directory, settings, new AccessTrace(null));
-    }
-
-    static LmdbTables open(Path directory, StorageSettings settings, AccessTrace trace)
-            throws IOException {
-        Files.createDirectories(directory);
+        LockFile.allocate(Files.createDirectories(directory));
         Env<ByteBuffer> env = null;
         FileChannel file = null;
+        DataFile dataFile = null;
         try {
             env =
                     Env.create()
@@ -133,11 +135,16 @@ final class LmdbTables implements SortedTables {
                             .setMaxDbs(MAX_TABLES)
                             .setMaxReaders(MAX_READERS)
                             .open(directory.toFile(), EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD);
+            LockFile.detach(directory);
+            dataFile = new DataFile(directory.resolve(FILE_NAME));
             file = FileChannel.open(directory.resolve(FILE_NAME));
-            return new LmdbTables(env, file, settings.mapSize().maxBytes(), trace);
+            return new LmdbTables(env, file, dataFile, settings.mapSize().maxBytes());
         } catch (IOException | LmdbException e) {
             if (env != null) {
                 env.close();
+            }
+            if (dataFile != null) {
+                dataFile.close();
             }
             if (file != null) {
                 file.close();
@@ -160,19 +167,41 @@ final class LmdbTables implements SortedTables {
         return residentView;
     }
 
-    /** Prepares all that the event loop needs, so that it does not have to call LMDB. */
+    private PinnedCommit lastCommit() {
+        PinnedCommit commit = lastCommit;
+        if (commit == null) {
+            throw Objects.requireNonNullElseGet(failure, ClosedStoreException::new);
+        }
+        return commit;
+    }
+
+    /** Prepares all that readers need. The next read or commit reports a failure. */
     private void showLastCommit() {
         PinnedCommit commit = null;
         try {
-            if (!isClosed) {
-                endBytes = findEndBytes();
-                commit = PinnedCommit.open(env, catalogue, endBytes);
-                lastUsage = commit == null ? usage(Reader.COMMIT) : commit.usage();
+            if (!isClosed && failure == null) {
+                commit = PinnedCommit.open(env, catalogue, dataFile, pageBytes);
+                lastUsage = commit.usage();
             }
-        } catch (LmdbException | UncheckedIOException | CorruptShardException e) {
-            LOG.log(System.Logger.Level.DEBUG, "the next read will report this error", e);
+        } catch (CorruptShardException e) {
+            failure = e;
+        } catch (LmdbException e) {
+            fail(e);
         } finally {
             residentView.show(commit);
+            replaceLastCommit(commit);
+        }
+    }
+
+    private void fail(LmdbException cause) {
+        failure = new UncheckedIOException(new IOException("LMDB cannot be read", cause));
+    }
+
+    private void replaceLastCommit(@Nullable PinnedCommit commit) {
+        PinnedCommit previous = lastCommit;
+        lastCommit = commit;
+        if (previous != null) {
+            previous.release();
         }
     }
 
@@ -240,10 +269,11 @@ final class LmdbTables implements SortedTables {
      */
     synchronized void swapEnvironments(LmdbTables other) {
         other.residentView.show(null);
+        other.replaceLastCommit(null);
         withAllViewsLocked(() -> {
-            for (int i = 0; i < VIEW_COUNT; i++) {
-                views.get(i).swapEnvironments(other.views.get(i));
-            }
+            DataFile ownDataFile = dataFile;
+            dataFile = other.dataFile;
+            other.dataFile = ownDataFile;
             Env<ByteBuffer> ownEnv = env;
             Map<ShardTable, Dbi<ByteBuffer>> ownTables = tables;
             FileChannel ownFile = file;
@@ -274,7 +304,7 @@ final class LmdbTables implements SortedTables {
     synchronized void beginBackup(long bytes) {
         activeBackups++;
         long targetBytes = Math.min(mapMaxBytes, Long.highestOneBit(endBytes() + bytes) << 1);
-        if (targetBytes > mapBytes && !isClosed) {
+        if (targetBytes > mapBytes && lastCommit != null) {
             growMap(targetBytes);
         }
     }
@@ -302,10 +332,11 @@ final class LmdbTables implements SortedTables {
             throw new InterruptedIOException("the commit was interrupted");
         }
         while (true) {
-            try (Txn<ByteBuffer> transaction = env.txnWrite()) {
-                writeValidator = validatesWrites ? new WriteValidator(file) : null;
-                changes.accept(new WriteTransaction(transaction));
-                transaction.commit();
+            if (failure instanceof UncheckedIOException e) {
+                throw new IOException(e.getMessage(), e);
+            }
+            try {
+                writeOnce(changes);
                 return;
             } catch (Env.MapFullException e) {
                 if (!growMap()) {
@@ -315,19 +346,55 @@ final class LmdbTables implements SortedTables {
                 StorageErrors.throwIfCorruption(e);
                 throw new IOException("LMDB could not commit", e);
             } finally {
-                writeTrace.clear();
                 // A commit that reports a failure may still have taken effect.
                 showLastCommit();
             }
         }
     }
 
+    private void writeOnce(Consumer<WriteTransaction> changes) {
+        // The changes read mostly the same pages through this view, so each is checked only once.
+        LmdbView view = view(Reader.COMMIT);
+        view.lock();
+        try {
+            PinnedCommit last = lastCommit();
+            TreeCursor.Residency loader = (address, bytes) -> view.load(last, address, bytes);
+            last.loadRoots(loader);
+            loadFreeList(last, loader);
+            writeValidator = validatesWrites ? new WriteValidator(file) : null;
+            try (Txn<ByteBuffer> transaction = env.txnWrite()) {
+                changes.accept(
+                        new WriteTransaction(
+                                transaction, table -> new WritePages(last, table, loader)));
+                transaction.commit();
+            }
+        } finally {
+            view.unlock();
+        }
+    }
+
+    /** LMDB may read any part of it. It can be long, so it is not walked for every transaction. */
+    private void loadFreeList(PinnedCommit last, TreeCursor.Residency loader) {
+        if (System.nanoTime() - freeListDueNanos >= 0) {
+            last.loadFreeList(loader);
+            freeListDueNanos = System.nanoTime() + ResidentPages.VALID_NANOS;
+        }
+    }
+
     final class WriteTransaction implements Transaction {
 
         private final Txn<ByteBuffer> transaction;
+        private final Function<ShardTable, WritePages> pagesOfTable;
+        private final Map<ShardTable, WritePages> pages = new EnumMap<>(ShardTable.class);
 
-        WriteTransaction(Txn<ByteBuffer> transaction) {
+        private WriteTransaction(
+                Txn<ByteBuffer> transaction, Function<ShardTable, WritePages> pagesOfTable) {
             this.transaction = transaction;
+            this.pagesOfTable = pagesOfTable;
+        }
+
+        private WritePages pages(ShardTable table) {
+            return pages.computeIfAbsent(table, pagesOfTable);
         }
 
         private Dbi<ByteBuffer> table(ShardTable table) {
@@ -336,23 +403,27 @@ final class LmdbTables implements SortedTables {
 
         @Override
         public void put(ShardTable table, byte[] key, byte[] bytes, int from, int length) {
+            pages(table).beforePut(key);
             table(table)
                     .reserve(transaction, toKeyBuffer(table, key), length)
                     .put(bytes, from, length);
         }
 
         /** Adds a row after all others of its table, and fills pages completely. */
-        void append(ShardTable table, ByteBuffer key, ByteBuffer value) {
-            table(table).put(transaction, key, value, PutFlags.MDB_APPEND);
+        void append(ShardTable table, byte[] key, ByteBuffer value) {
+            pages(table).beforePut(key);
+            table(table).put(transaction, toKeyBuffer(table, key), value, PutFlags.MDB_APPEND);
         }
 
         @Override
         public void remove(ShardTable table, byte[] key) {
+            pages(table).beforeRemove(key);
             table(table).delete(transaction, toKeyBuffer(table, key));
         }
 
         @Override
         public void clear(ShardTable table) {
+            pages(table).beforeClear();
             table(table).drop(transaction);
         }
     }
@@ -361,8 +432,7 @@ final class LmdbTables implements SortedTables {
         if (writeValidator != null) {
             writeValidator.check(table, key);
         }
-        writeTrace.record(table, keyBuffer.clear().put(key).flip());
-        return keyBuffer;
+        return keyBuffer.clear().put(key).flip();
     }
 
     /** Doubles the memory map, up to its limit. Returns false if it is already at the limit. */
@@ -379,7 +449,13 @@ final class LmdbTables implements SortedTables {
     /** Resizes the memory map once all readers have finished. The caller must have no view open. */
     void growMap(long bytes) {
         withAllViewsLocked(() -> {
-            env.setMapSize(bytes);
+            var _ = dataFile.read(0, PageValidator.META_PAGES * pageBytes);
+            try {
+                env.setMapSize(bytes);
+            } catch (LmdbException e) {
+                fail(e); // LMDB has already given up its old map
+                throw e;
+            }
             mapBytes = bytes;
         });
     }
@@ -393,6 +469,8 @@ final class LmdbTables implements SortedTables {
         views.reversed().forEach(LmdbView::lock);
         try {
             residentView.suspend();
+            replaceLastCommit(null);
+            views.forEach(LmdbView::onUnmapped);
             try {
                 task.run();
             } finally {
@@ -404,14 +482,14 @@ final class LmdbTables implements SortedTables {
     }
 
     /** Corrupts the last byte of a row. For tests. */
-    void corruptRow(ShardTable table, byte[] key) {
+    synchronized void corruptRow(ShardTable table, byte[] key) {
         try (Txn<ByteBuffer> transaction = env.txnWrite()) {
             Dbi<ByteBuffer> dbi = Objects.requireNonNull(tables.get(table));
             ByteBuffer stored = dbi.get(transaction, toKeyBuffer(table, key));
             byte[] bytes = new byte[stored.remaining()];
             stored.get(bytes);
             bytes[bytes.length - 1] ^= 1;
-            new WriteTransaction(transaction).put(table, key, bytes, 0, bytes.length);
+            dbi.reserve(transaction, toKeyBuffer(table, key), bytes.length).put(bytes);
             transaction.commit();
         }
         showLastCommit();
@@ -424,38 +502,12 @@ final class LmdbTables implements SortedTables {
 
     @Override
     public long endBytes() {
-        return endBytes;
-    }
-
-    private long findEndBytes() {
-        return (env.info().lastPageNumber + 1) * pageBytes;
+        return lastUsage.endBytes();
     }
 
     @Override
     public TableUsage usage(Reader reader) {
-        if (reader == Reader.MAILBOX) {
-            return lastUsage;
-        }
-        LmdbView view = view(reader);
-        view.open();
-        try {
-            long pages =
-                    pages(env.stat())
-                            + tables.keySet().stream()
-                                    .mapToLong(table -> pages(view.stat(table)))
-                                    .sum();
-            EnvInfo info = env.info();
-            return new TableUsage(
-                    view.stat(ShardTable.RECORDS).entries,
-                    pages * pageBytes,
-                    (info.lastPageNumber + 1) * pageBytes);
-        } finally {
-            view.close();
-        }
-    }
-
-    private static long pages(Stat stat) {
-        return stat.branchPages + stat.leafPages + stat.overflowPages;
+        return lastUsage;
     }
 
     @Override
@@ -464,12 +516,8 @@ final class LmdbTables implements SortedTables {
         if (observer != null) {
             observer.onAbort("the node is stopping");
         }
-        withAllViewsLocked(() -> {
-            views.forEach(LmdbView::dispose);
-            env.close();
-        });
-        trace.close();
-        try {
+        withAllViewsLocked(env::close);
+        try (DataFile _ = dataFile) {
             file.close();
         } catch (IOException e) {
             LOG.log(System.Logger.Level.WARNING, "the data file could not be closed", e);

@@ -3,12 +3,17 @@ package coterie.storage.lmdb;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 
 /**
  * Accesses memory-mapped files through the C library. A thread that has a page fault in Java code
@@ -21,11 +26,20 @@ final class MappedMemory {
             function("mincore", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG));
     private static final MethodHandle MADVISE =
             function("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
-    private static final MethodHandle MEMCPY =
-            function("memcpy", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+    private static final MethodHandle MLOCK =
+            function("mlock", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
+    private static final MethodHandle MMAP =
+            function(
+                    "mmap",
+                    FunctionDescriptor.of(
+                            JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT,
+                            JAVA_LONG));
 
     private static final boolean IS_LINUX = System.getProperty("os.name").equals("Linux");
     private static final int MADV_POPULATE_READ = 22;
+    private static final int MADV_WILLNEED = 3;
+    private static final int PROT_READ_WRITE = 3;
+    private static final int MAP_PRIVATE_FIXED_ANONYMOUS = 0x32;
 
     /** The operating system's page size. */
     static final int PAGE_BYTES = pageBytes();
@@ -105,30 +119,69 @@ final class MappedMemory {
         return true;
     }
 
-    /** Loads a buffer's pages on Linux 5.14 and later. An error shows when the buffer is read. */
-    static void load(ByteBuffer buffer) {
-        if (IS_LINUX) {
-            long address = addressOf(buffer);
-            long from = address & -PAGE_BYTES;
-            try {
-                int _ =
-                        (int)
-                                MADVISE.invokeExact(
-                                        from,
-                                        address - from + buffer.remaining(),
-                                        MADV_POPULATE_READ);
-            } catch (Throwable e) {
-                throw new AssertionError(e);
-            }
+    /**
+     * Loads a range on Linux 5.14 and later, and returns whether that has succeeded. Other systems
+     * only begin to read it.
+     */
+    static boolean tryLoad(long address, long bytes) {
+        if (IS_LINUX && madvise(address, bytes, MADV_POPULATE_READ)) {
+            return true;
+        }
+        var _ = madvise(address, bytes, MADV_WILLNEED);
+        return false;
+    }
+
+    private static boolean madvise(long address, long bytes, int advice) {
+        long from = address & -PAGE_BYTES;
+        try {
+            return (int) MADVISE.invokeExact(from, address - from + bytes, advice) == 0;
+        } catch (Throwable e) {
+            throw new AssertionError(e);
         }
     }
 
-    /**
-     * Even a write to a cached page can wait for the disk: for its write-back, or for a journal.
-     */
-    static void copy(long fromAddress, long toAddress, long bytes) {
+    /** Where this process has mapped a file, or those in a directory. Only Linux tells. */
+    static List<MemorySegment> mapsOf(Path path) throws IOException {
+        Path maps = Path.of("/proc/self/maps");
+        if (!IS_LINUX || !Files.isReadable(maps)) {
+            return List.of();
+        }
+        String name = " " + path.toRealPath();
+        String prefix = name + "/";
+        return new String(
+                        Files.readAllBytes(maps),
+                        Charset.forName(System.getProperty("sun.jnu.encoding")))
+                .lines()
+                .filter(line -> line.endsWith(name) || line.contains(prefix))
+                .map(line -> {
+                    String[] fields = line.split("[- ]", 3);
+                    long start = Long.parseUnsignedLong(fields[0], 16);
+                    return range(start, Long.parseUnsignedLong(fields[1], 16) - start);
+                })
+                .toList();
+    }
+
+    /** Keeps a range from being evicted, as far as {@code ulimit -l} allows. */
+    static void keepResident(MemorySegment map) {
         try {
-            long _ = (long) MEMCPY.invokeExact(toAddress, fromAddress, bytes);
+            int _ = (int) MLOCK.invokeExact(map.address(), map.byteSize());
+        } catch (Throwable e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Puts zeros that belong to no file in the place of a map. If that fails, the map stays. */
+    static void replaceWithPrivateMemory(MemorySegment map) {
+        try {
+            long _ =
+                    (long)
+                            MMAP.invokeExact(
+                                    map.address(),
+                                    map.byteSize(),
+                                    PROT_READ_WRITE,
+                                    MAP_PRIVATE_FIXED_ANONYMOUS,
+                                    -1,
+                                    0L);
         } catch (Throwable e) {
             throw new AssertionError(e);
         }

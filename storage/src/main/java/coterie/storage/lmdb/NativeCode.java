@@ -55,6 +55,9 @@ public final class NativeCode {
      *     directory
      */
     static synchronized void load(Path dataDirectory) throws IOException {
+        if (loaded) {
+            return; // the files are in use, so a restart within the process must leave them alone
+        }
         Path nativeDirectory = dataDirectory.resolve(DIRECTORY_NAME);
         IOException failure = tryExtractLibraries(nativeDirectory);
         if (failure != null
@@ -62,17 +65,13 @@ public final class NativeCode {
                 && releaseDiskReserve(dataDirectory)) {
             failure = tryExtractLibraries(nativeDirectory);
         }
-        if (failure != null) {
+        if (failure == null) {
+            loadFrom(nativeDirectory);
+        } else {
             deleteRecursively(nativeDirectory);
+            loadFromTemporary(failure);
         }
-        if (!loaded) {
-            if (failure == null) {
-                loadFrom(nativeDirectory);
-            } else {
-                loadFromTemporary(failure);
-            }
-            loaded = true;
-        }
+        loaded = true;
     }
 
     /**
@@ -150,6 +149,8 @@ public final class NativeCode {
         } catch (LinkageError e) {
             throw new IOException("native code cannot be loaded from " + directory, e);
         }
+        // Code that is evicted and cannot be read again would crash the process.
+        MappedMemory.mapsOf(directory).forEach(MappedMemory::keepResident);
     }
 
     /**
@@ -190,7 +191,7 @@ public final class NativeCode {
             }
             code = in.readAllBytes();
         }
-        if (!Files.exists(file) || !Arrays.equals(code, Files.readAllBytes(file))) {
+        if (!hasContents(file, code)) {
             // Delete the other version first, to free disk space.
             Files.deleteIfExists(file);
             Path tempFile = file.resolveSibling(file.getFileName() + ".tmp");
@@ -198,6 +199,14 @@ public final class NativeCode {
             Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
         }
         return file;
+    }
+
+    private static boolean hasContents(Path file, byte[] expected) {
+        try {
+            return Arrays.equals(expected, Files.readAllBytes(file));
+        } catch (IOException _) {
+            return false;
+        }
     }
 
     private static String zstdResourceName() {

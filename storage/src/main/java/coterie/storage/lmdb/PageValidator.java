@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 final class PageValidator {
 
     private static final int MAGIC = 0xBEEFC0DE;
-    private static final int META_PAGES = 2;
+    static final int META_PAGES = 2;
     static final int FREE_LIST_OFFSET = 40;
     static final int CATALOGUE_OFFSET = 88;
-    private static final int LAST_PAGE_OFFSET = 136;
+    static final int LAST_PAGE_OFFSET = 136;
     static final int COMMIT_OFFSET = 144;
     static final int TREE_BYTES = 48;
     private static final int INTEGER_KEYS = 8;
@@ -290,8 +290,7 @@ final class PageValidator {
         } catch (ClosedChannelException e) {
             throw new UncheckedIOException(e); // an interrupt says nothing about the disk
         } catch (IOException e) {
-            throw new CorruptShardException(
-                    "it cannot be read at byte " + offset + ": " + e.getMessage(), e);
+            throw DataFile.unreadable(offset, e);
         }
         return bytes.flip();
     }

@@ -2,45 +2,25 @@ package coterie.storage.lmdb;
 
 import static java.util.stream.Collectors.toMap;
 
-import com.kenai.jffi.MemoryIO;
 import coterie.storage.ShardTable;
 import coterie.storage.core.TableUsage;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Env;
-import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
 /**
- * Where the trees of one commit lie in LMDB's memory map. It must be closed before the map moves.
- *
- * @param transaction keeps LMDB from reusing the pages
- * @param pages the map, up to the last page in use
- * @param roots the page number of each table's root
- * @param windows overlapping buffers over the pages, because a buffer holds less than 2 GiB
+ * Where the trees of one commit lie in LMDB's memory map. LMDB does not reuse their pages until all
+ * users have released it, which they must do before the map moves. Thread-safe.
  */
-record PinnedCommit(
-        Txn<ByteBuffer> transaction,
-        MemorySegment pages,
-        int pageBytes,
-        Map<ShardTable, Long> roots,
-        TableUsage usage,
-        List<ByteBuffer> windows)
-        implements AutoCloseable {
-
-    /** The root of an empty table. */
-    static final long NO_PAGE = -1;
+final class PinnedCommit {
 
     // The offsets in struct MDB_db. It counts branch, leaf and overflow pages separately.
     private static final int PAGE_COUNTS_OFFSET = 8;
@@ -50,92 +30,121 @@ record PinnedCommit(
     private static final Map<String, ShardTable> TABLES =
             Stream.of(ShardTable.values()).collect(toMap(ShardTable::tableName, table -> table));
 
-    /** The distance between windows, and so the limit of a {@link #slice}. */
-    static final int WINDOW_BYTES = 1 << 30;
+    private final AtomicInteger users = new AtomicInteger(1);
+    private final Map<ShardTable, ByteBuffer> trees = new EnumMap<>(ShardTable.class);
+    private final Txn<ByteBuffer> transaction;
+    private final DataFile file;
+    private final ByteBuffer meta;
+    private final MappedPages pages;
 
-    PinnedCommit(
+    private PinnedCommit(
             Txn<ByteBuffer> transaction,
-            MemorySegment pages,
-            int pageBytes,
-            Map<ShardTable, Long> roots,
-            TableUsage usage) {
-        this(transaction, pages, pageBytes, roots, usage, windowsOver(pages));
-    }
-
-    /**
-     * A segment's own buffers check its scope at each access, which is slow until the JIT's last
-     * tier.
-     */
-    private static List<ByteBuffer> windowsOver(MemorySegment pages) {
-        List<ByteBuffer> windows = new ArrayList<>();
-        for (long offset = 0; offset < pages.byteSize(); offset += WINDOW_BYTES) {
-            int bytes = (int) Math.min(Integer.MAX_VALUE, pages.byteSize() - offset);
-            windows.add(
-                    MemoryIO.getInstance().newDirectByteBuffer(pages.address() + offset, bytes));
+            Dbi<ByteBuffer> catalogue,
+            DataFile file,
+            ByteBuffer meta) {
+        this.transaction = transaction;
+        this.file = file;
+        this.meta = meta;
+        int pageBytes = meta.limit();
+        // The descriptions of all tables fit into one page.
+        long offset = catalogueRoot() * pageBytes;
+        LmdbPage page = new LmdbPage(catalogueRoot(), file.read(offset, pageBytes), true);
+        for (int node = 0; node < page.size(); node++) {
+            ShardTable table =
+                    TABLES.get(
+                            new String(page.key(node), StandardCharsets.ISO_8859_1)
+                                    .replace("\0", ""));
+            if (table != null
+                    && page.flags(node) == LmdbPage.TABLE
+                    && page.valueBytes(node) == PageValidator.TREE_BYTES) {
+                trees.put(table, page.inlineValue(node));
+            }
         }
-        return windows;
-    }
-
-    ByteBuffer slice(long offset, int bytes) {
-        return windows.get((int) (offset / WINDOW_BYTES))
-                .slice((int) (offset % WINDOW_BYTES), bytes);
-    }
-
-    /**
-     * Pins the last commit. Returns null if the catalogue of tables is corrupt, if the file comes
-     * from a system with larger pages, or if this system does not tell which pages are in memory.
-     */
-    static @Nullable PinnedCommit open(
-            Env<ByteBuffer> env, Dbi<ByteBuffer> catalogue, long endBytes) {
-        if (!MappedMemory.CAN_CHECK_RESIDENCY) {
-            return null;
-        }
-        Stat stat = env.stat();
-        int pageBytes = stat.pageSize;
-        Txn<ByteBuffer> transaction = env.txnRead();
-        PinnedCommit commit = null;
         try (Cursor<ByteBuffer> cursor = catalogue.openCursor(transaction)) {
-            Map<ShardTable, Long> roots = new EnumMap<>(ShardTable.class);
-            long usedPages = stat.branchPages + stat.leafPages + stat.overflowPages;
-            long records = 0;
-            long page = 0;
-            while (cursor.next()) {
-                page = page == 0 ? MappedMemory.addressOf(cursor.key()) & -pageBytes : page;
-                ShardTable table = tableNamed(cursor.key());
-                ByteBuffer tree = cursor.val().slice().order(ByteOrder.nativeOrder());
-                if (table != null && tree.limit() == ROOT_OFFSET + Long.BYTES) {
-                    roots.put(table, tree.getLong(ROOT_OFFSET));
-                    records += table == ShardTable.RECORDS ? tree.getLong(ENTRIES_OFFSET) : 0;
-                    for (int at = PAGE_COUNTS_OFFSET; at < ENTRIES_OFFSET; at += Long.BYTES) {
-                        usedPages += tree.getLong(at);
-                    }
-                }
-            }
-            if (roots.size() == ShardTable.values().length
-                    && pageBytes <= MappedMemory.PAGE_BYTES) {
-                // LMDB does not reveal the address of its map, but each page begins with its
-                // number.
-                long number = MappedMemory.range(page, Long.BYTES).get(ValueLayout.JAVA_LONG, 0);
-                MemorySegment pages = MappedMemory.range(page - number * pageBytes, endBytes);
-                TableUsage usage = new TableUsage(records, usedPages * pageBytes, endBytes);
-                commit = new PinnedCommit(transaction, pages, pageBytes, roots, usage);
-            }
-            return commit;
-        } finally {
-            if (commit == null) {
-                transaction.close();
-            }
+            page.require(
+                    trees.size() == TABLES.size() && cursor.first(), "does not describe tables");
+            // LMDB reveals the address of a key, but not that of its map.
+            pages =
+                    new MappedPages(
+                            MappedMemory.addressOf(cursor.key()) - page.keyOffset(0) - offset,
+                            meta.getLong(PageValidator.LAST_PAGE_OFFSET) + 1,
+                            pageBytes);
         }
     }
 
-    private static @Nullable ShardTable tableNamed(ByteBuffer key) {
-        byte[] name = new byte[key.remaining()];
-        key.get(key.position(), name);
-        return TABLES.get(new String(name, StandardCharsets.ISO_8859_1).replace("\0", ""));
+    /** Pins the last commit, for one user. No commit may be in progress. */
+    static PinnedCommit open(
+            Env<ByteBuffer> env, Dbi<ByteBuffer> catalogue, DataFile file, int pageBytes) {
+        ByteBuffer metas = file.read(0, PageValidator.META_PAGES * pageBytes);
+        Txn<ByteBuffer> transaction = env.txnRead();
+        try {
+            int number = (int) (transaction.getId() % PageValidator.META_PAGES);
+            ByteBuffer meta = metas.slice(number * pageBytes, pageBytes).order(metas.order());
+            LmdbPage.requireHeader(number, meta, LmdbPage.META);
+            return new PinnedCommit(transaction, catalogue, file, meta);
+        } catch (RuntimeException e) {
+            transaction.close();
+            throw e;
+        }
     }
 
-    @Override
-    public void close() {
-        transaction.close();
+    MappedPages pages() {
+        return pages;
+    }
+
+    /** Waits until a part of the map is in memory. */
+    void load(long address, int bytes) {
+        file.load(address, address - pages.addressOf(0), bytes);
+    }
+
+    /** Loads the pages with which LMDB begins any work. */
+    void loadRoots(TreeCursor.Residency loader) {
+        loader.require(pages.addressOf(0), PageValidator.META_PAGES * pages.pageBytes());
+        loader.require(pages.addressOf(catalogueRoot()), pages.pageBytes());
+    }
+
+    private long catalogueRoot() {
+        return meta.getLong(PageValidator.CATALOGUE_OFFSET + ROOT_OFFSET);
+    }
+
+    void loadFreeList(TreeCursor.Residency loader) {
+        long root = meta.getLong(PageValidator.FREE_LIST_OFFSET + ROOT_OFFSET);
+        for (TreeCursor list = new TreeCursor(pages, loader, root); list.next(); ) {
+            var _ = list.value();
+        }
+    }
+
+    TreeCursor cursor(ShardTable table, TreeCursor.Residency residency) {
+        return new TreeCursor(pages, residency, root(table));
+    }
+
+    long root(ShardTable table) {
+        return Objects.requireNonNull(trees.get(table)).getLong(ROOT_OFFSET);
+    }
+
+    long rows(ShardTable table) {
+        return Objects.requireNonNull(trees.get(table)).getLong(ENTRIES_OFFSET);
+    }
+
+    TableUsage usage() {
+        long usedPages = 1; // the catalogue
+        for (ByteBuffer tree : trees.values()) {
+            for (int at = PAGE_COUNTS_OFFSET; at < ENTRIES_OFFSET; at += Long.BYTES) {
+                usedPages += tree.getLong(at);
+            }
+        }
+        return new TableUsage(
+                rows(ShardTable.RECORDS), usedPages * pages.pageBytes(), pages.endBytes());
+    }
+
+    /** Adds a user, unless the last one has already released the commit. */
+    boolean tryRetain() {
+        return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+    }
+
+    void release() {
+        if (users.decrementAndGet() == 0) {
+            transaction.close();
+        }
     }
 }

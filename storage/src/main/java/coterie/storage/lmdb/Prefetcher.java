@@ -4,6 +4,7 @@ import coterie.ring.Key;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardTable;
 import coterie.storage.StorageStatistics.SlowReads;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.WouldBlockException;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -92,8 +93,7 @@ final class Prefetcher {
         } catch (WouldBlockException obstacle) {
             Runnable load =
                     () -> {
-                        // After an error, the blocking read lets LMDB decide, and reports the
-                        // outcome.
+                        // After an error, the blocking read meets it again, and reports it.
                         int next = tryAwait(obstacle) ? attempts + 1 : MAX_ATTEMPTS;
                         mailbox.post(() -> attempt(read, listener, next));
                     };
@@ -130,6 +130,8 @@ final class Prefetcher {
             if (threads.getQueue().size() < MAX_QUEUED_READS / 2) {
                 trySubmit(() -> tryAwait(obstacle));
             }
+        } catch (CorruptShardException _) {
+            // The writer reads the same page, and stops the shard.
         }
         writesUntilCheck = remainingChecks > 0 ? 1 : WRITES_PER_CHECK;
         remainingChecks = Math.max(0, remainingChecks - 1);

@@ -12,15 +12,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The event loop's view of the tables, which throws a {@link WouldBlockException} instead of
- * waiting for the disk. The thread that commits opens its transactions, because that writes to
- * LMDB's mapped lock file.
+ * waiting for the disk.
  */
 final class ResidentView implements SortedTables.View {
 
     /** Other threads hold it only to replace the commit. */
     private final ReentrantLock lock = new ReentrantLock();
 
-    private final ResidentPages residentPages = new ResidentPages();
+    private final ResidentPages residentPages = new ResidentPages(ResidentPages.MANY_SLOTS, false);
     private final LmdbView blockingView;
     private final LongAdder blockingReads = new LongAdder();
     private @Nullable PinnedCommit commit;
@@ -28,15 +27,18 @@ final class ResidentView implements SortedTables.View {
     private volatile @Nullable Thread blockingThread;
 
     /**
-     * @param blockingView serves the reads that only LMDB can judge, such as those of corrupt pages
+     * @param blockingView serves the reads that may wait, and reports why there is no commit
      */
     ResidentView(LmdbView blockingView) {
         this.blockingView = blockingView;
     }
 
-    /** Makes later reads see this commit. Without one, they use the blocking view. */
+    /**
+     * Makes later reads see this commit, which the caller keeps pinned. Without one, they use the
+     * blocking view.
+     */
     void show(@Nullable PinnedCommit next) {
-        replace(next, false);
+        replace(MappedMemory.CAN_CHECK_RESIDENCY ? next : null, false);
     }
 
     /**
@@ -47,10 +49,8 @@ final class ResidentView implements SortedTables.View {
     }
 
     private void replace(@Nullable PinnedCommit next, boolean suspends) {
-        PinnedCommit previous;
         lock.lock();
         try {
-            previous = commit;
             commit = next;
             isSuspended = suspends;
             if (next == null) {
@@ -58,9 +58,6 @@ final class ResidentView implements SortedTables.View {
             }
         } finally {
             lock.unlock();
-        }
-        if (previous != null) {
-            previous.close();
         }
     }
 
@@ -120,7 +117,7 @@ final class ResidentView implements SortedTables.View {
 
     @Override
     public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
-        return isBlocking() ? blockingView.get(table, key) : search(table, key).get();
+        return isBlocking() ? blockingView.get(table, key) : search(table, key).get(key);
     }
 
     @Override
@@ -128,15 +125,23 @@ final class ResidentView implements SortedTables.View {
         return isBlocking() ? blockingView.cursor(table) : new SeekingCursor(table);
     }
 
-    private TreeSearch search(ShardTable table, byte[] key) {
-        return new TreeSearch(Objects.requireNonNull(commit), residentPages, table, key);
+    private TreeCursor search(ShardTable table, byte[] key) {
+        return Objects.requireNonNull(commit)
+                .cursor(
+                        table,
+                        (address, bytes) -> {
+                            if (!residentPages.contains(address, bytes)) {
+                                throw new WouldBlockException(
+                                        view -> RowPages.loadRow(view, table, key));
+                            }
+                        });
     }
 
     /** A point read uses a cursor only to seek a row's checksum. */
     private final class SeekingCursor implements SortedTables.Cursor {
 
         private final ShardTable table;
-        private @Nullable TreeSearch position;
+        private @Nullable TreeCursor position;
 
         SeekingCursor(ShardTable table) {
             this.table = table;
@@ -145,7 +150,7 @@ final class ResidentView implements SortedTables.View {
         @Override
         public boolean seek(byte[] key) {
             position = search(table, key);
-            return position.seek();
+            return position.seek(key);
         }
 
         @Override

@@ -44,7 +44,7 @@ public final class ShardRecovery {
 
     /** A check of all rows could outlast a start-up probe, so it is left to {@link #attempt}. */
     void deferLongCheck() {
-        isOnlySuspect = AccessTrace.isSuspect(directory);
+        isOnlySuspect = StartCounter.isSuspect(directory);
         if (isOnlySuspect) {
             throw new CorruptShardException(
                     "this is suspected after an earlier run, so all rows are being checked");

@@ -44,7 +44,7 @@ final class StartupCheck {
     /**
      * @throws CorruptShardException if the file is corrupt
      */
-    static void run(Path directory, AccessTrace trace, boolean isSuspect) throws IOException {
+    static void run(Path directory, boolean isSuspect) throws IOException {
         Path path = directory.resolve(LmdbTables.FILE_NAME);
         if (Files.notExists(path) || Files.size(path) == 0) {
             if (Files.exists(directory.resolve(MarkFile.FILE_NAME))) {
@@ -67,7 +67,6 @@ final class StartupCheck {
                                 isWhole ? Long.MAX_VALUE : ROWS_PER_TABLE,
                                 isWhole ? Long.MAX_VALUE : BYTES_PER_TABLE);
             }
-            trace.forEachPosition((table, key) -> pages.check(table, key, 2, Long.MAX_VALUE));
         }
     }
 }

@@ -138,6 +138,14 @@ final class FullDiskTest {
     }
 
     @Test
+    void aNewShardReportsAFullDisk() throws IOException {
+        useUpFreeSpace(disk().resolve("greedy-program"));
+        assertThatThrownBy(this::open)
+                .isInstanceOfSatisfying(
+                        IOException.class, e -> assertThat(StorageErrors.isNoSpace(e)).isTrue());
+    }
+
+    @Test
     void pagesFreedByDeletesCountAsFreeSpace() throws IOException {
         try (LmdbTestStore store = open()) {
             int written = writeUntilFull(store);

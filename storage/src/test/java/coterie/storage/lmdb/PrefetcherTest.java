@@ -1,10 +1,12 @@
 package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.ring.await.Await;
 import coterie.storage.ShardTable;
 import coterie.storage.StorageStatistics.SlowReads;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.StorageSettings;
@@ -120,7 +122,7 @@ class PrefetcherTest {
     }
 
     @Test
-    void invalidPageIsLeftToLmdb() throws Exception {
+    void invalidPageFailsAReadButNotThePrefetchForAWrite() throws Exception {
         LmdbView view = tables.view(Reader.BACKGROUND);
         view.open();
         try (SortedTables.Cursor cursor = view.cursor(ShardTable.RECORDS);
@@ -136,9 +138,7 @@ class PrefetcherTest {
             view.close();
         }
 
-        read();
-        runTasks(1);
-
-        assertThat(results).containsExactly(VALUE_BYTES);
+        prefetcher.prefetchForWrite(LmdbTestStore.key("k"));
+        assertThatThrownBy(this::read).isInstanceOf(CorruptShardException.class);
     }
 }

@@ -149,11 +149,11 @@ final class ShardRecoveryTest {
         Files.move(file(name), root.resolve("away"));
         Files.createDirectory(file(name));
         restart();
-        for (int i = 0; i <= AccessTrace.MAX_FAILED_STARTS; i++) {
+        for (int i = 0; i <= StartCounter.MAX_FAILED_STARTS; i++) {
             assertThatThrownBy(this::attempt).isInstanceOf(IOException.class);
         }
         assertThat(recovery.problem()).isNull();
-        assertThat(AccessTrace.isSuspect(file(""))).isFalse();
+        assertThat(StartCounter.isSuspect(file(""))).isFalse();
         assertThatThrownBy(() -> directory.buckets(false)).hasMessageContaining("stopped");
 
         Files.move(root.resolve("away"), file(name), StandardCopyOption.REPLACE_EXISTING);
@@ -185,7 +185,7 @@ final class ShardRecoveryTest {
 
     @Test
     void theCheckAfterUnfinishedStartsDoesNotDelayTheNextStart() throws IOException {
-        Files.write(file("access"), new byte[] {AccessTrace.MAX_FAILED_STARTS});
+        Files.write(file("access"), new byte[] {StartCounter.MAX_FAILED_STARTS});
         restart();
         assertThat(recovery.problem()).contains("being checked");
         attempt();

@@ -152,7 +152,9 @@ final class SyncOrderTest {
     void aCompactionSyncsAnEarlierRenameAndItsOwn() throws IOException {
         LmdbTables tables = LmdbTables.open(root, SETTINGS);
         try {
-            assertSteps(() -> compact(tables)).containsExactly("sync .", "move", "sync .", "move");
+            assertSteps(() -> compact(tables))
+                    .containsExactly(
+                            "sync .", "write compacting/lock.mdb", "move", "sync .", "move");
         } finally {
             tables.close();
         }

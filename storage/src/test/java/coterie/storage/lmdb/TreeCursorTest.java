@@ -1,18 +1,18 @@
 package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.storage.ShardTable;
+import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.core.WouldBlockException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
@@ -24,10 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.lmdbjava.Env;
-import org.lmdbjava.EnvFlags;
 
-class TreeSearchTest {
+class TreeCursorTest {
     private static final ShardTable TABLE = ShardTable.RECORDS;
 
     @TempDir Path directory;
@@ -71,9 +69,10 @@ class TreeSearchTest {
                 } finally {
                     view.close();
                 }
+                assertStepsAgree(tables.view(SortedTables.Reader.BACKGROUND));
                 changeRows(tables);
-                assertThat(tables.usage(SortedTables.Reader.MAILBOX))
-                        .isEqualTo(tables.usage(SortedTables.Reader.WRITER));
+                assertThat(tables.usage(SortedTables.Reader.MAILBOX).records())
+                        .isEqualTo(model.size());
                 if (round == 3) {
                     tables.growMap(2 * tables.mapBytes());
                 }
@@ -94,67 +93,98 @@ class TreeSearchTest {
         }
     }
 
-    private PinnedCommit copyOfACommit() throws IOException {
-        long endBytes;
+    private void assertStepsAgree(LmdbView view) {
+        view.open();
+        try (TreeCursor cursor = view.cursor(TABLE)) {
+            model.keySet().forEach(key -> assertAt(key, cursor.next(), cursor));
+            assertThat(cursor.next()).isFalse();
+            model.descendingKeySet().forEach(key -> assertAt(key, cursor.previous(), cursor));
+            assertThat(cursor.previous()).isFalse();
+            for (int i = 0; i < 500; i++) {
+                byte[] key = randomKey();
+                assertAt(model.lowerKey(key), cursor.seekBefore(key), cursor);
+                assertAt(model.ceilingKey(key), cursor.seek(key), cursor);
+            }
+        } finally {
+            view.close();
+        }
+    }
+
+    private static void assertAt(byte[] key, boolean isFound, TreeCursor cursor) {
+        assertThat(isFound ? cursor.key() : null)
+                .isEqualTo(key == null ? null : ByteBuffer.wrap(key));
+    }
+
+    private record Copy(MemorySegment memory, int pageBytes, long root) {
+        TreeCursor cursor(TreeCursor.Residency residency) {
+            return new TreeCursor(
+                    new MappedPages(memory.address(), memory.byteSize() / pageBytes, pageBytes),
+                    residency,
+                    root);
+        }
+    }
+
+    private Copy copyOfACommit() throws IOException {
         try (LmdbTables tables = LmdbTables.open(directory, StorageSettings.defaults(1))) {
             changeRows(tables);
-            endBytes = tables.endBytes();
-        }
-        try (Env<ByteBuffer> env = Env.create().open(directory.toFile(), EnvFlags.MDB_NOTLS);
-                PinnedCommit commit =
-                        PinnedCommit.open(env, env.openDbi((String) null), endBytes)) {
-            MemorySegment copy =
-                    Arena.ofAuto().allocate(commit.pages().byteSize()).copyFrom(commit.pages());
-            return new PinnedCommit(
-                    commit.transaction(), copy, commit.pageBytes(), commit.roots(), commit.usage());
+            byte[] file = Files.readAllBytes(directory.resolve(LmdbTables.FILE_NAME));
+            LmdbView view = tables.snapshotView();
+            view.open();
+            try {
+                return new Copy(
+                        Arena.global().allocateFrom(ValueLayout.JAVA_BYTE, file),
+                        view.commit().pages().pageBytes(),
+                        view.commit().root(TABLE));
+            } finally {
+                view.close();
+            }
         }
     }
 
     @Test
     void readsOnlyWhatItHasFoundToBeInMemory() throws IOException {
-        PinnedCommit commit = copyOfACommit();
-        MemorySegment memory = commit.pages();
+        Copy copy = copyOfACommit();
+        MemorySegment memory = copy.memory();
         MemorySegment disk = Arena.ofAuto().allocate(memory.byteSize()).copyFrom(memory);
-        TreeSearch.Residency revealing =
+        TreeCursor.Residency revealing =
                 (address, bytes) -> {
                     long offset = address - memory.address();
                     MemorySegment.copy(disk, offset, memory, offset, bytes);
-                    return true;
                 };
         model.forEach((key, value) -> {
-            assertThatThrownBy(new TreeSearch(commit, (_, _) -> false, TABLE, key)::get)
-                    .isInstanceOf(WouldBlockException.class);
             memory.fill((byte) 0);
-            assertThat(new TreeSearch(commit, revealing, TABLE, key).get())
-                    .isEqualTo(ByteBuffer.wrap(value));
+            TreeCursor cursor = copy.cursor(revealing);
+            assertThat(cursor.get(key)).isEqualTo(ByteBuffer.wrap(value));
+            assertAt(model.higherKey(key), cursor.next(), cursor);
         });
     }
 
     @Test
     void sliceOfALargeMapMayCrossAnyWindow() {
         long start = 1L << 40;
-        PinnedCommit commit =
-                new PinnedCommit(null, MappedMemory.range(start, 5L << 30), 4_096, Map.of(), null);
-        for (long offset = (1L << 30) - 1; offset < 4L << 30; offset += 1L << 29) {
-            assertThat(MappedMemory.addressOf(commit.slice(offset, PinnedCommit.WINDOW_BYTES)))
-                    .isEqualTo(start + offset);
+        MappedPages pages = new MappedPages(start, 5L << 18, 4_096);
+        for (long page = (1L << 18) - 1; page < 4L << 18; page += 1L << 17) {
+            assertThat(MappedMemory.addressOf(pages.slice(page, MappedPages.WINDOW_BYTES)))
+                    .isEqualTo(start + page * 4_096);
         }
     }
 
     @Test
     void corruptPagesCauseNoOtherException() throws IOException {
-        PinnedCommit commit = copyOfACommit();
+        Copy copy = copyOfACommit();
         int rejected = 0;
         for (int i = 0; i < 50_000; i++) {
-            commit.pages()
+            copy.memory()
                     .set(
                             ValueLayout.JAVA_BYTE,
-                            random.nextLong(commit.pages().byteSize()),
+                            random.nextLong(copy.memory().byteSize()),
                             (byte) random.nextInt());
-            TreeSearch search = new TreeSearch(commit, (_, _) -> true, TABLE, randomKey());
+            TreeCursor cursor = copy.cursor((_, _) -> {});
             try {
-                var _ = search.seek() ? List.of(search.key(), search.value()) : null;
-            } catch (WouldBlockException _) {
+                boolean isFound =
+                        i % 2 == 0 ? cursor.seek(randomKey()) : cursor.seekBefore(randomKey());
+                var _ = isFound ? List.of(cursor.key(), cursor.value(), cursor.next()) : null;
+            } catch (CorruptShardException _) {
                 rejected++;
             }
         }
@@ -176,7 +206,7 @@ class TreeSearchTest {
                     file.map(FileChannel.MapMode.READ_WRITE, 0, 300L * page, arena)
                             .fill((byte) 1)
                             .address();
-            ResidentPages pages = new ResidentPages();
+            ResidentPages pages = new ResidentPages(ResidentPages.FEW_SLOTS, false);
             assertThat(pages.contains(start + 299L * page, page)).isTrue();
             assertThat(pages.contains(start, 300L * page)).isTrue();
 
@@ -187,6 +217,10 @@ class TreeSearchTest {
             assertThat(pages.contains(start, 256L * page)).isTrue();
             assertThat(pages.contains(start, 300L * page)).isFalse();
             assertThat(pages.contains(start, page)).isTrue();
+
+            ResidentPages groups = new ResidentPages(ResidentPages.FEW_SLOTS, true);
+            assertThat(groups.contains(start + 255L * page, page)).isTrue();
+            assertThat(groups.contains(start + 256L * page, page)).isFalse();
 
             file.truncate(0);
             pages.setTime(ResidentPages.VALID_NANOS);

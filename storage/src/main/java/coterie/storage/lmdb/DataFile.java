@@ -1,0 +1,66 @@
+package coterie.storage.lmdb;
+
+import coterie.storage.core.CorruptShardException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings parts of an LMDB file into memory with system calls, for which an unreadable sector is an
+ * error. For an access to the map, it is a signal that ends the process. Thread-safe.
+ */
+final class DataFile implements AutoCloseable {
+
+    private static final int READ_BYTES = 64 << 10;
+
+    /** Not a channel, which one interrupted reader would close for all. */
+    private final RandomAccessFile file;
+
+    /** The first read error is final, because a disk may take many seconds to repeat it. */
+    private volatile @Nullable CorruptShardException failure;
+
+    DataFile(Path path) throws IOException {
+        this.file = new RandomAccessFile(path.toFile(), "r");
+    }
+
+    /** Loads the part of the map that is at this address, and at this offset of the file. */
+    void load(long address, long offset, int bytes) {
+        if (failure != null || !MappedMemory.tryLoad(address, bytes)) {
+            for (int done = 0; done < bytes; done += READ_BYTES) {
+                var _ = read(offset + done, Math.min(READ_BYTES, bytes - done));
+            }
+        }
+    }
+
+    synchronized ByteBuffer read(long offset, int length) {
+        CorruptShardException error = failure;
+        if (error == null) {
+            try {
+                byte[] bytes = new byte[length];
+                file.seek(offset);
+                file.readFully(bytes);
+                return ByteBuffer.wrap(bytes).order(ByteOrder.nativeOrder());
+            } catch (EOFException _) {
+                throw new CorruptShardException("it is truncated");
+            } catch (IOException e) {
+                error = unreadable(offset, e);
+                failure = error;
+            }
+        }
+        throw error;
+    }
+
+    static CorruptShardException unreadable(long offset, IOException cause) {
+        return new CorruptShardException(
+                "it cannot be read at byte " + offset + ": " + cause.getMessage(), cause);
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}

@@ -1,0 +1,275 @@
+package coterie.storage.lmdb;
+
+import static coterie.storage.lmdb.LmdbPage.HEADER_BYTES;
+import static coterie.storage.lmdb.LmdbPage.NODE_HEADER_BYTES;
+
+import coterie.storage.core.CorruptShardException;
+import coterie.storage.core.SortedTables;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads an LMDB B+ tree, and announces each page before it touches it. LMDB's own cursors would
+ * crash the process at an unreadable page, and at some invalid ones. This one throws a {@link
+ * CorruptShardException}.
+ */
+final class TreeCursor implements SortedTables.Cursor {
+
+    private static final ByteBuffer EMPTY = ByteBuffer.allocateDirect(0);
+    private static final byte[] START = {};
+    private static final VarHandle LONGS =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+    private static final boolean IS_BIG_ENDIAN = ByteOrder.nativeOrder() == ByteOrder.BIG_ENDIAN;
+
+    interface Residency {
+        /** Returns only if the memory can be read without the disk. It begins with a page. */
+        void require(long address, int bytes);
+    }
+
+    /** A branch page on the way to the current leaf, and the child that leads there. */
+    record Branch(@Nullable Branch parent, long number, int index, int size, int depth) {
+        Branch beforeFirstChild() {
+            return new Branch(parent, number, -1, size, depth);
+        }
+    }
+
+    private final MappedPages pages;
+    private final Residency residency;
+    private final long root;
+
+    private @Nullable Branch parent;
+    private ByteBuffer page = EMPTY;
+    private long number = MappedPages.NO_PAGE;
+    private int size;
+    private int index;
+
+    /** The offset of the current node in its page. See {@link LmdbPage} for the layout. */
+    private int node;
+
+    private int keyBytes;
+
+    TreeCursor(MappedPages pages, Residency residency, long root) {
+        this.pages = pages;
+        this.residency = residency;
+        this.root = root;
+    }
+
+    /** Returns the key's value, or null. */
+    @Nullable ByteBuffer get(byte[] key) {
+        return find(key) ? value() : null;
+    }
+
+    /** Moves to the leaf to which the key belongs, and returns whether it has the key. */
+    boolean find(byte[] key) {
+        if (root == MappedPages.NO_PAGE) {
+            index = 0;
+            return false;
+        }
+        if (size == 0 || compare(size - 1, key) < 0 || compare(0, key) > 0) {
+            parent = null;
+            enter(root);
+            while (!isLeaf()) {
+                // The first node of a branch has no key.
+                enterChild(firstNode(1, key, false) - 1);
+            }
+        }
+        index = firstNode(0, key, true);
+        return index < size && compare(index, key) == 0;
+    }
+
+    @Override
+    public boolean seek(byte[] key) {
+        return find(key) || index < size || leave(parent, 1);
+    }
+
+    @Override
+    public boolean seekBefore(byte[] key) {
+        var _ = find(key);
+        return previous();
+    }
+
+    @Override
+    public boolean next() {
+        return size == 0 ? seek(START) : step(1);
+    }
+
+    @Override
+    public boolean previous() {
+        return step(-1);
+    }
+
+    private boolean step(int direction) {
+        index = Math.clamp((long) index + direction, -1, size);
+        if (index < 0 || index == size) {
+            return leave(parent, direction);
+        }
+        moveTo(index);
+        return true;
+    }
+
+    /**
+     * Moves to the nearest row outside the branch's child, and returns false if there is none.
+     *
+     * @param direction 1 or -1
+     */
+    boolean leave(@Nullable Branch from, int direction) {
+        for (Branch branch = from; branch != null; branch = branch.parent()) {
+            int sibling = branch.index() + direction;
+            if (sibling >= 0 && sibling < branch.size()) {
+                parent = branch.parent();
+                enter(branch.number());
+                for (index = sibling; !isLeaf(); index = direction > 0 ? 0 : size - 1) {
+                    enterChild(index);
+                }
+                moveTo(index);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Nullable Branch parent() {
+        return parent;
+    }
+
+    /** The number of the current leaf, or {@link MappedPages#NO_PAGE}. */
+    long leaf() {
+        return number;
+    }
+
+    private void enterChild(int child) {
+        int depth = parent == null ? 1 : parent.depth() + 1;
+        require(page.getChar(10) == LmdbPage.BRANCH && depth < PageValidator.MAX_DEPTH);
+        parent = new Branch(parent, number, child, size, depth);
+        moveTo(child);
+        enter((long) flags() << Integer.SIZE | Integer.toUnsignedLong(page.getInt(node)));
+    }
+
+    private void enter(long next) {
+        page = read(next, pages.pageBytes());
+        number = next;
+        size = (page.getChar(12) - HEADER_BYTES) / 2;
+        require(page.getLong(0) == number && size > 0 && page.getChar(12) <= page.limit());
+    }
+
+    private boolean isLeaf() {
+        return page.getChar(10) == LmdbPage.LEAF;
+    }
+
+    /** The index of the first node after the key, or at it if {@code mayEqual}. */
+    private int firstNode(int from, byte[] key, boolean mayEqual) {
+        int low = from;
+        int high = size;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            int order = compare(middle, key);
+            if (order > 0 || (order == 0 && mayEqual)) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low;
+    }
+
+    private void moveTo(int position) {
+        node = page.getChar(HEADER_BYTES + 2 * position);
+        require(node + NODE_HEADER_BYTES <= page.limit());
+        keyBytes = page.getChar(node + 6);
+        require(keyEnd() <= page.limit());
+    }
+
+    /** Moves to a node, and compares its key with the given one. */
+    private int compare(int position, byte[] key) {
+        moveTo(position);
+        int length = keyBytes;
+        int common = Math.min(length, key.length);
+        int i = 0;
+        for (; i + Long.BYTES <= common; i += Long.BYTES) {
+            long stored = page.getLong(node + NODE_HEADER_BYTES + i);
+            int order =
+                    Long.compareUnsigned(
+                            IS_BIG_ENDIAN ? stored : Long.reverseBytes(stored),
+                            (long) LONGS.get(key, i));
+            if (order != 0) {
+                return order;
+            }
+        }
+        for (; i < common; i++) {
+            int order = Byte.compareUnsigned(page.get(node + NODE_HEADER_BYTES + i), key[i]);
+            if (order != 0) {
+                return order;
+            }
+        }
+        return length - key.length;
+    }
+
+    private int flags() {
+        return page.getChar(node + 4);
+    }
+
+    private int keyEnd() {
+        return node + NODE_HEADER_BYTES + keyBytes;
+    }
+
+    /** The space that the current row takes in its leaf. */
+    long rowBytes() {
+        return LmdbPage.nodeBytes(page, node, true);
+    }
+
+    @Override
+    public ByteBuffer key() {
+        return page.slice(node + NODE_HEADER_BYTES, keyBytes);
+    }
+
+    @Override
+    public ByteBuffer value() {
+        int length = page.getInt(node);
+        require(length >= 0 && length < MappedPages.WINDOW_BYTES - HEADER_BYTES);
+        if (flags() == 0) {
+            require(keyEnd() + length <= page.limit());
+            return page.slice(keyEnd(), length);
+        }
+        return overflowPages(length).slice(HEADER_BYTES, length);
+    }
+
+    /** Reads as much of the value as LMDB needs to free it. */
+    void readValueHeader() {
+        if (flags() != 0) {
+            var _ = overflowPages(0);
+        }
+    }
+
+    /**
+     * A write over a large value frees as many pages as its header says, so a value with a corrupt
+     * header cannot be repaired in place.
+     */
+    private ByteBuffer overflowPages(int valueBytes) {
+        require(flags() == LmdbPage.LARGE_VALUE && keyEnd() + Long.BYTES <= page.limit());
+        long first = page.getLong(keyEnd());
+        ByteBuffer bytes = read(first, HEADER_BYTES + valueBytes);
+        LmdbPage.requireHeader(first, bytes, LmdbPage.OVERFLOW);
+        long claimedBytes = (long) bytes.getInt(12) * pages.pageBytes();
+        require(claimedBytes >= bytes.limit() && pages.contains(first, claimedBytes));
+        return bytes;
+    }
+
+    private ByteBuffer read(long first, int bytes) {
+        require(pages.contains(first, bytes));
+        residency.require(pages.addressOf(first), bytes);
+        return pages.slice(first, bytes);
+    }
+
+    private void require(boolean condition) {
+        if (!condition) {
+            throw new CorruptShardException(
+                    "page " + (page.limit() == 0 ? root : number) + " is invalid");
+        }
+    }
+
+    @Override
+    public void close() {}
+}
