@@ -28,7 +28,7 @@ public sealed interface Slot {
                         MergeDelta _,
                         Purge _,
                         ExpireValues _,
-                        MarkLost _,
+                        Merge.LostKey _,
                         DropRecord _ ->
                         true;
                 case StoreHint _,
@@ -67,7 +67,7 @@ public sealed interface Slot {
                         MergeDelta _,
                         Purge _,
                         ExpireValues _,
-                        MarkLost _,
+                        Merge.LostKey _,
                         DropRecord _ ->
                         false;
             };

@@ -20,7 +20,7 @@ public sealed interface Update
                 Purge,
                 ExpireValues,
                 DropRecord,
-                MarkLost,
+                Merge.LostKey,
                 StoreHint,
                 StoreWriteAsHint,
                 RemoveDeliveredHint,

@@ -11,7 +11,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Replicas;
 import coterie.storage.Change;
-import coterie.storage.MarkLost;
+import coterie.storage.Merge;
 import coterie.storage.UpdateOutcome;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
@@ -107,7 +107,7 @@ final class LossAssessment extends Operation<@Nullable Integer> {
         shard().engine()
                 .update(
                         key,
-                        new MarkLost(),
+                        new Merge.LostKey(),
                         outcome -> {
                             if (outcome instanceof UpdateOutcome.Durable(Change change)
                                     && !hasEnded()) {

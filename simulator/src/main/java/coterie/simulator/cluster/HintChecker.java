@@ -14,7 +14,6 @@ import coterie.storage.FoldCounters;
 import coterie.storage.Hint;
 import coterie.storage.MapWrite;
 import coterie.storage.MarkHintExpirable;
-import coterie.storage.MarkLost;
 import coterie.storage.Merge;
 import coterie.storage.MergeDelta;
 import coterie.storage.PendingRepair;
@@ -205,7 +204,7 @@ final class HintChecker {
                     MergeDelta _,
                     Purge _,
                     ExpireValues _,
-                    MarkLost _,
+                    Merge.LostKey _,
                     DropRecord _,
                     RemoveDeliveredHint _,
                     ExpireHint _,
