@@ -9,7 +9,6 @@ import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.LogMark;
 import coterie.storage.log.LogTail;
@@ -120,8 +119,7 @@ final class CommitLogReplay {
      */
     private void requireReleasedEntries(@Nullable ShardState storedState) {
         LogMark mark = commitLog.markAtStart();
-        if (storedState == null
-                && (commitLog.wasUsed() || tables.usage(Reader.WRITER).records() > 0)) {
+        if (storedState == null && (commitLog.wasUsed() || tables.usage().records() > 0)) {
             throw new CorruptShardException("it has lost the shard's state");
         }
         if (storedState != null && mark != null && storedState.commitNumber() < mark.released()) {

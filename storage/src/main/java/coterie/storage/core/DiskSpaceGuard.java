@@ -1,6 +1,5 @@
 package coterie.storage.core;
 
-import coterie.storage.core.SortedTables.Reader;
 import java.io.IOException;
 
 /**
@@ -121,7 +120,7 @@ final class DiskSpaceGuard {
     }
 
     private long freePageBytes() {
-        TableUsage usage = tables.usage(Reader.WRITER);
+        TableUsage usage = tables.usage();
         return Math.max(0, usage.endBytes() - usage.usedBytes());
     }
 

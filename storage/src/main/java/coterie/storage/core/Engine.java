@@ -25,7 +25,6 @@ import coterie.storage.TableScan;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.binary.MalformedException;
-import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.UpdateQueue.OfferResult;
 import coterie.storage.core.UpdateQueue.QueuedCommit;
 import coterie.storage.core.UpdateQueue.QueuedRegisterUpdate;
@@ -128,7 +127,7 @@ public final class Engine implements StorageEngine {
         ShardTrees trees =
                 new ShardTrees(
                         tables, partitioner, replay.trees(), settings.recordsPerLeaf(), runtime);
-        long records = tables.usage(Reader.WRITER).records();
+        long records = tables.usage().records();
         buffers = new WriteBuffers(settings.durability() == Durability.ASYNC, records, hash);
         RowScrubber scrubber = new RowScrubber(tables, buffers, partitioner, runId);
         scrubber.checkAtStart(disk.isSuspect(), trees);
@@ -458,7 +457,7 @@ public final class Engine implements StorageEngine {
 
     @Override
     public StorageStatistics statistics() {
-        TableUsage usage = tables.usage(Reader.MAILBOX);
+        TableUsage usage = tables.usage();
         return new StorageStatistics(
                 buffers.recordCount(),
                 usage.usedBytes(),

@@ -125,11 +125,8 @@ public interface SortedTables extends AutoCloseable {
      */
     void commit(Consumer<Transaction> changes) throws IOException;
 
-    /**
-     * Returns the space usage. It uses the reader's view, which must not be open. For {@link
-     * Reader#MAILBOX}, it never waits for the disk.
-     */
-    TableUsage usage(Reader reader);
+    /** Returns the space usage of the last commit. It never waits for the disk. */
+    TableUsage usage();
 
     /**
      * Returns the end offset of the last page; see {@link TableUsage}. This is a cheap call for the

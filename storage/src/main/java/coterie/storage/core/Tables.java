@@ -161,8 +161,8 @@ public final class Tables {
     }
 
     /** See {@link SortedTables#usage}. */
-    TableUsage usage(Reader reader) {
-        return store.usage(reader);
+    TableUsage usage() {
+        return store.usage();
     }
 
     /** See {@link SortedTables#endBytes}. */

@@ -10,7 +10,6 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.TreeCodec;
-import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.TreeCheckpoint.CommitMarker;
 import coterie.storage.core.WriteBatch.RecordSummary;
 import coterie.storage.log.LogTail;
@@ -48,7 +47,7 @@ final class TreeRecovery {
 
     /** Returns the recovered trees. Trees that could not be restored are marked as untrusted. */
     TreeUpdater trees() {
-        boolean isEmpty = tables.usage(Reader.WRITER).records() == 0;
+        boolean isEmpty = tables.usage().records() == 0;
         return trees == null || isEmpty ? new TreeUpdater(partitioner, isEmpty) : trees;
     }
 

@@ -4,7 +4,6 @@ import coterie.storage.ShardTable;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.DiskSpace;
 import coterie.storage.core.SortedTables;
-import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
@@ -74,7 +73,7 @@ final class Compaction implements LmdbTables.Observer {
             if (source.isClosed()) {
                 throw new IOException("the node is stopping");
             }
-            requireDiskSpace(source.usage(Reader.BACKGROUND).usedBytes());
+            requireDiskSpace(source.usage().usedBytes());
             deleteLeftovers(shardDirectory);
             // An earlier compaction may have failed to sync its rename.
             DurableFile.syncDirectory(shardDirectory);

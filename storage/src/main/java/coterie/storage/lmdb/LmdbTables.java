@@ -506,7 +506,7 @@ final class LmdbTables implements SortedTables {
     }
 
     @Override
-    public TableUsage usage(Reader reader) {
+    public TableUsage usage() {
         return lastUsage;
     }
 

@@ -153,7 +153,7 @@ final class SimulatedTables implements SortedTables {
     }
 
     @Override
-    public TableUsage usage(Reader reader) {
+    public TableUsage usage() {
         return new TableUsage(
                 disk.table(ShardTable.RECORDS).size(), disk.usedBytes(), disk.endBytes());
     }

@@ -76,8 +76,8 @@ class CommitLogReplayTest {
         }
 
         @Override
-        public TableUsage usage(Reader reader) {
-            return tables.usage(reader);
+        public TableUsage usage() {
+            return tables.usage();
         }
 
         @Override

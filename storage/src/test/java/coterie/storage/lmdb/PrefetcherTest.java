@@ -94,9 +94,7 @@ class PrefetcherTest {
     @Test
     void usageForTheEventLoopWaitsForNoLock() {
         tables.withAllViewsLocked(() ->
-                assertThat(
-                                CompletableFuture.supplyAsync(
-                                        () -> tables.usage(Reader.MAILBOX).records()))
+                assertThat(CompletableFuture.supplyAsync(() -> tables.usage().records()))
                         .succeedsWithin(Await.LIMIT)
                         .isEqualTo(1L));
     }

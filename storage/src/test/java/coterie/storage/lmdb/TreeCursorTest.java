@@ -71,8 +71,7 @@ class TreeCursorTest {
                 }
                 assertStepsAgree(tables.view(SortedTables.Reader.BACKGROUND));
                 changeRows(tables);
-                assertThat(tables.usage(SortedTables.Reader.MAILBOX).records())
-                        .isEqualTo(model.size());
+                assertThat(tables.usage().records()).isEqualTo(model.size());
                 if (round == 3) {
                     tables.growMap(2 * tables.mapBytes());
                 }
