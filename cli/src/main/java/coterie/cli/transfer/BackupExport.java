@@ -12,6 +12,7 @@ import coterie.dynamodb.value.Item;
 import coterie.http.ExportDocuments;
 import coterie.http.keys.ObjectDocument;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.server.BackupReader;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Writes the directory of {@code export-all} from backups. A second run starts over. */
@@ -46,16 +48,21 @@ final class BackupExport implements BackupReader.ItemVisitor {
 
     /** Returns the number of keys. */
     long write(BackupReader backups) throws IOException {
+        return write(backups, backups.membersWithoutBackup(), backups.incompleteBuckets());
+    }
+
+    /** Reports the given gaps, for a source that is not meant to cover the cluster. */
+    long write(BackupReader backups, Set<NodeId> missingMembers, List<String> incompleteBuckets)
+            throws IOException {
         // A placeholder part marks the export as unfinished until the real parts are known.
         ExportIndex.begin(
                         PLACEHOLDER_CLUSTER_ID, Map.of(), List.of(new BucketPart("unknown", false)))
                 .save(directory, 0, null, 0);
         omissions.clear();
-        backups.membersWithoutBackup()
-                .forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
+        missingMembers.forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
         backups.lostRanges().forEach(range -> omissions.add(Omissions.Kind.LOST_RANGE, range));
-        backups.incompleteBuckets()
-                .forEach(bucket -> omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, bucket));
+        incompleteBuckets.forEach(
+                bucket -> omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, bucket));
         backups.unconfirmedPartitions()
                 .forEach(partition ->
                         omissions.add(Omissions.Kind.UNCONFIRMED_PARTITION, partition));

@@ -8,17 +8,20 @@ import coterie.cli.options.ClientOptions;
 import coterie.http.document.TokensDocument;
 import coterie.server.BackupFile;
 import coterie.server.BackupReader;
+import coterie.server.OfflineBackup;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -52,6 +55,14 @@ public final class ExportAllCommand implements Subcommand {
     private List<Path> backups = new ArrayList<>();
 
     @Option(
+            names = "--from-data",
+            paramLabel = "DATA",
+            description =
+                    "read the data directory of one stopped node instead of a cluster, without"
+                            + " changing it; DIR needs room for a temporary copy")
+    private @Nullable Path data;
+
+    @Option(
             names = "--allow-missing",
             description =
                     "continue without the members or regions that are unreachable or have no backup")
@@ -66,9 +77,18 @@ public final class ExportAllCommand implements Subcommand {
     public Integer call() throws IOException, InterruptedException {
         StandardStream.rejectDashAsDirectory(command.commandLine(), directory);
         StandardStream.requireAtMostOneStdinArgument(command.commandLine());
+        if (data != null && !backups.isEmpty()) {
+            throw new ParameterException(
+                    command.commandLine(), "--from-data cannot be used with --from-backups");
+        }
         Omissions omissions = new Omissions(directory);
-        int tokenCount =
-                backups.isEmpty() ? exportFromCluster(omissions) : exportFromBackups(omissions);
+        int tokenCount = 0;
+        if (data != null) {
+            exportFromData(data, omissions);
+        } else {
+            tokenCount =
+                    backups.isEmpty() ? exportFromCluster(omissions) : exportFromBackups(omissions);
+        }
         if (tokenCount > 0) {
             System.err.println(
                     "coterie: warning: access tokens, which are never exported: " + tokenCount);
@@ -77,7 +97,8 @@ public final class ExportAllCommand implements Subcommand {
             throw new ProblemException(
                     "incomplete: "
                             + directory
-                            + " lacks the data named above; 'import-all' can import the rest");
+                            + " lacks the data named above"
+                            + (data == null ? "; 'import-all' can import the rest" : ""));
         }
         System.err.println("exported all to " + directory);
         return 0;
@@ -100,6 +121,25 @@ public final class ExportAllCommand implements Subcommand {
                             + " contains a finished export or an export of another cluster; choose another directory");
         }
         return export;
+    }
+
+    private void exportFromData(Path source, Omissions omissions) throws IOException {
+        var _ = loadUnfinishedExport(BackupExport.PLACEHOLDER_CLUSTER_ID);
+        Path file = directory.resolve("data-directory.zip");
+        try {
+            List<String> gaps = OfflineBackup.write(source, file);
+            try (BackupReader reader =
+                    BackupReader.open(List.of(BackupFile.open(file)), directory, _ -> {})) {
+                System.err.println(
+                        new BackupExport(directory, omissions).write(reader, Set.of(), gaps)
+                                + " keys");
+            }
+        } finally {
+            Files.deleteIfExists(file);
+        }
+        System.err.println(
+                "coterie: warning: these are one node's copies, which the cluster may have changed or"
+                        + " deleted since; load them with 'import --only-missing', not with 'import-all'");
     }
 
     /** Returns the number of access tokens. */

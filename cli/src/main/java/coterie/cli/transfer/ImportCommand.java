@@ -40,6 +40,7 @@ public final class ImportCommand implements Subcommand {
     private static final List<String> BUCKET_OPTIONS =
             List.of(
                     "--key-field",
+                    "--only-missing",
                     "--strong",
                     "--n",
                     "--r",
@@ -77,6 +78,13 @@ public final class ImportCommand implements Subcommand {
     private boolean skipsRejectedLines;
 
     @Option(
+            names = "--only-missing",
+            description =
+                    "add only the keys that have no value, including deleted ones; list those"
+                            + " that keep another value")
+    private boolean addsOnlyMissing;
+
+    @Option(
             names = "--table",
             description =
                     "BUCKET is an existing DynamoDB table, and each FILE is a data file or the"
@@ -99,6 +107,7 @@ public final class ImportCommand implements Subcommand {
     private final AtomicLong stored = new AtomicLong();
     private final AtomicLong unchanged = new AtomicLong();
     private final AtomicLong expired = new AtomicLong();
+    private final AtomicLong kept = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong progress = new AtomicLong();
 
@@ -161,6 +170,11 @@ public final class ImportCommand implements Subcommand {
                         bucket,
                         consistency.headers(readQuorum),
                         consistency.headers(writeQuorum));
+        if (addsOnlyMissing) {
+            target = target.keeping(ImportedLine.OtherValue.KEEP);
+            System.err.println(
+                    "coterie: warning: keys that were deleted count as missing, and come back");
+        }
         try (InputStream in = open()) {
             int status = importFrom(in, target);
             if (status == 0 && progress.get() == 0) {
@@ -197,6 +211,13 @@ public final class ImportCommand implements Subcommand {
             rejected.incrementAndGet();
             System.err.println("refused " + reason);
         }
+
+        @Override
+        public void onKept(ImportedLine line) {
+            kept.incrementAndGet();
+            progress.incrementAndGet();
+            System.err.println("skipped line " + line.lineNumber() + ": its key has another value");
+        }
     }
 
     private String summary() {
@@ -208,6 +229,7 @@ public final class ImportCommand implements Subcommand {
                 + unchanged.get()
                 + " unchanged"
                 + (expired.get() == 0 ? "" : ", " + expired.get() + " expired")
+                + (kept.get() == 0 ? "" : ", " + kept.get() + " skipped")
                 + (rejected.get() == 0 ? "" : ", " + rejected.get() + " refused");
     }
 

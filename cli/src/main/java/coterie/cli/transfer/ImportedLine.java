@@ -100,20 +100,25 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                 String bucket,
                 Map<String, String> headers,
                 OtherValue otherValue) {
-            Map<String, String> writeHeaders = new LinkedHashMap<>(headers);
+            return new Target(client, space, bucket, headers, headers).keeping(otherValue);
+        }
+
+        /** Returns a copy in which no value is overwritten. */
+        Target keeping(OtherValue kept) {
+            Map<String, String> headers = new LinkedHashMap<>(writeHeaders);
             if (space == KeySpacePath.STRONG) {
-                writeHeaders.put("If-None-Match", "*");
+                headers.put("If-None-Match", "*");
             }
             return new Target(
                     client,
                     space,
                     bucket,
+                    readHeaders,
                     headers,
-                    writeHeaders,
-                    otherValue,
-                    new AtomicReference<>(),
-                    new WholeKeyImport(),
-                    new CoverageWarning("earlier values may survive"));
+                    kept,
+                    properties,
+                    wholeKeys,
+                    warning);
         }
 
         boolean isRestore() {

@@ -49,7 +49,7 @@ public final class WrongInput {
                             ? Set.of(InputKind.ORDINARY_KEYS, InputKind.STRONG_KEYS)
                             : Set.of(InputKind.TABLE_ITEMS);
             case "recover --with" -> Set.of(InputKind.METADATA);
-            case "recover --data", "serve --data", "check --data" ->
+            case "recover --data", "serve --data", "check --data", "export-all --from-data" ->
                     Set.of(InputKind.DATA_DIRECTORY);
             case "batch FILE", "transaction FILE" -> Set.of();
             default -> null;

@@ -77,6 +77,7 @@ class WrongInputTest {
         "import URL --table items, aws|.*-items.jsonl",
         "recover --data DATA/stopped/n1 --with, metadata",
         "recover --data, stopped/n1",
+        "export-all DATA/merged --from-data, stopped/n1",
         "batch URL, none",
         "transaction URL, none"
     })

@@ -1,0 +1,84 @@
+package coterie.server;
+
+import coterie.replication.membership.BootstrapSnapshot;
+import coterie.replication.membership.StoredLogSummary;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.strong.StrongShard;
+import coterie.ring.NodeId;
+import coterie.storage.lmdb.DataDirectory;
+import coterie.storage.lmdb.DirectoryCopy;
+import coterie.storage.lmdb.DirectorySnapshot;
+import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.LockedDirectory;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Makes the data directory of a stopped node readable for {@link BackupReader}, without changing
+ * it.
+ */
+public final class OfflineBackup {
+    private OfflineBackup() {}
+
+    /**
+     * Writes a backup that names no ring, so that it cannot be restored into a running cluster.
+     *
+     * @return a description of each shard that may lack keys
+     */
+    public static List<String> write(Path directory, Path file) throws IOException {
+        if (Files.notExists(directory.resolve("coterie.folder"))) {
+            throw new IOException(directory + " is not a data directory");
+        }
+        try (LockedDirectory original = LockedDirectory.acquire(directory);
+                DirectoryCopy copy = new DirectoryCopy(Path.of(file + ".shards"))) {
+            NodeId node = Objects.requireNonNull(original.node());
+            ClusterMetadata metadata = readMetadata(node, original.metadataLogFile());
+            DataDirectory shards =
+                    copy.open(
+                            directory,
+                            metadata.membership().ring().partitioner(),
+                            StrongShard::expiryOfRegister);
+            try (DirectorySnapshot snapshot = shards.prepareSnapshot();
+                    OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
+                snapshot.flush();
+                BackupFile.Manifest manifest =
+                        new BackupFile.Manifest(
+                                BackupFile.FORMAT,
+                                String.valueOf(original.cluster()),
+                                node.value(),
+                                snapshot.shardCount(),
+                                shards.createdByRelease(),
+                                /* ring= */ "",
+                                /* takenAtMillis= */ 0,
+                                /* verifiedAtMillis= */ 0,
+                                /* pause= */ "",
+                                /* clusterMillis= */ 0,
+                                /* mayVote= */ false);
+                BackupFile.write(manifest, BootstrapSnapshot.snapshot(metadata, 1), snapshot, out);
+            }
+            return copy.incompleteShards();
+        }
+    }
+
+    private static ClusterMetadata readMetadata(NodeId node, DurableFile file) throws IOException {
+        try {
+            MetadataLogFile.Content log = MetadataLogFile.read(file);
+            ClusterMetadata metadata =
+                    log == null
+                            ? null
+                            : StoredLogSummary.of(node, log.state(), new SecureRandom()).state();
+            if (metadata == null) {
+                throw new IOException(file.path() + " is missing or corrupt");
+            }
+            return metadata;
+        } catch (StartException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package coterie.storage.lmdb;
+
+import coterie.ring.Partitioner;
+import coterie.storage.core.StorageSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A temporary copy of a stopped node's shards. Opening a shard writes to it, so the original is
+ * read through this.
+ */
+public final class DirectoryCopy implements AutoCloseable {
+    private final Path path;
+    private final List<String> incompleteShards = new ArrayList<>();
+    private @Nullable DataDirectory opened;
+
+    /**
+     * @param path the place for the copy, which is deleted with all its contents
+     */
+    public DirectoryCopy(Path path) {
+        this.path = path;
+    }
+
+    /**
+     * Copies and opens the shards, and salvages the corrupt ones. The caller locks the original.
+     */
+    public DataDirectory open(
+            Path original, Partitioner partitioner, ToLongFunction<byte[]> registerExpiry)
+            throws IOException {
+        NativeCode.deleteRecursively(path);
+        DirectoryLabel label = DirectoryLabel.read(original);
+        label.write(Files.createDirectories(path));
+        int shardCount = label.shards().shards();
+        for (int shard = 0; shard < shardCount; shard++) {
+            copyShard(original, DataDirectory.SHARD_PREFIX + shard);
+        }
+        DataDirectory trial = openShards(label, partitioner);
+        for (int shard = 0; shard < shardCount; shard++) {
+            if (trial.recovery(shard).isNeeded()) {
+                trial.recovery(shard).attempt(registerExpiry, false);
+            }
+            if (Files.exists(path.resolve(DataDirectory.CORRUPT_SHARD_PREFIX + shard + "-1"))) {
+                incompleteShards.add(DataDirectory.SHARD_PREFIX + shard + " is corrupt");
+            }
+        }
+        return openShards(label, partitioner);
+    }
+
+    private void copyShard(Path original, String name) throws IOException {
+        if (Files.notExists(original.resolve(name))) {
+            incompleteShards.add(name + " is missing");
+            return;
+        }
+        Path target = Files.createDirectory(path.resolve(name));
+        try (Stream<Path> files = Files.list(original.resolve(name))) {
+            for (Path file : files.toList()) {
+                Files.copy(file, target.resolve(file.getFileName()));
+            }
+        }
+    }
+
+    private DataDirectory openShards(DirectoryLabel label, Partitioner partitioner)
+            throws IOException {
+        closeShards();
+        DataDirectory directory =
+                DataDirectory.open(
+                        path,
+                        label.cluster(),
+                        label.node(),
+                        StorageSettings.defaults(1).withReserveBytes(0));
+        opened = directory;
+        for (int shard = 0; shard < label.shards().shards(); shard++) {
+            var _ = directory.openShard(shard, partitioner, Runnable::run);
+        }
+        return directory;
+    }
+
+    /** Describes each shard that may lack keys. */
+    public List<String> incompleteShards() {
+        return List.copyOf(incompleteShards);
+    }
+
+    private void closeShards() throws IOException {
+        if (opened != null) {
+            opened.simulateCrash();
+            opened = null;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        closeShards();
+        NativeCode.deleteRecursively(path);
+    }
+}
