@@ -38,6 +38,11 @@ public final class RemovalGuard implements PeerListener {
         /** Stores that a peer has reported the removal, which the metadata log will not record. */
         void storeRemoval();
 
+        /** Like {@link #storeRemoval}, if another data directory has taken this one's place. */
+        default void storeReplacement() {
+            storeRemoval();
+        }
+
         /** Whether an earlier process has called {@link #storeRemoval}. */
         boolean isRemovalStored();
 
@@ -110,9 +115,22 @@ public final class RemovalGuard implements PeerListener {
         return metadata.directories().isReplaced(node.self(), directory);
     }
 
+    private boolean isRegistered(ClusterMetadata metadata) {
+        return metadata.directories().currentOf(node.self()) == directory.value();
+    }
+
+    /** Whether the cluster records data directories, but not yet this one. */
+    public boolean isRegistrationPending() {
+        ClusterMetadata metadata = node.metadata();
+        return metadata.supports(ClusterVersion.V0_7) && !isRegistered(metadata);
+    }
+
     private void checkDirectory(ClusterMetadata metadata) {
         if (isReplaced(metadata)) {
             stopAsReplaced();
+        } else if (isRegistered(metadata)) {
+            // A recovery of the metadata log can lose the registration.
+            isRegistering = false;
         } else if (!isRegistering && !isStopped && metadata.supports(ClusterVersion.V0_7)) {
             isRegistering = true;
             // The log may still be applying a command.
@@ -131,13 +149,18 @@ public final class RemovalGuard implements PeerListener {
         if (!isStopped) {
             isStopped = true;
             host.stopServing(replacementReason(node.self()));
-            host.storeRemoval();
+            host.storeReplacement();
             exitAfter(exitDelayNanos, false, replacementReason(node.self()));
         }
     }
 
-    private static String replacementReason(NodeId member) {
-        return "another data directory has taken the place of this one as " + member;
+    /** Tells the operator of a replaced directory what to do. */
+    public static String replacementReason(NodeId member) {
+        return "another data directory has taken the place of this one as "
+                + member
+                + ", so this one can never serve again. Its files are kept: to recover keys that only"
+                + " it has, use 'coterie export-all --from-data'. To use this machine again, move the"
+                + " directory away, and join with a new id";
     }
 
     private String removalReason() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.consensus.member.DurableState;
 import coterie.replication.membership.BootstrapSnapshot;
 import coterie.replication.membership.MetadataLog;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.testkit.FakeEnvironment;
@@ -100,6 +101,26 @@ class RemovalGuardTest {
         time.advanceMillis(1);
 
         assertResponds(guard, false);
+        assertResponds(startGuard(), false);
+    }
+
+    @Test
+    void aReplacedDirectoryServesNeitherPeersNorClientsEvenAfterARestart() {
+        RemovalGuard guard = startGuard();
+        assertResponds(guard, true);
+        guard.onRejectedAsReplaced(PEER);
+        time.advanceMillis(1);
+        assertResponds(guard, false);
+        assertResponds(startGuard(), false);
+    }
+
+    @Test
+    void aDirectoryThatItsOwnMetadataCallsReplacedNeverServes() {
+        NodeId self = cluster.node("n1").self();
+        assertThat(startGuard().isRegistrationPending()).isTrue();
+        cluster.applyMetadata(new Command.SetDirectory(self, 1, 0, 0));
+        assertThat(startGuard().isRegistrationPending()).isFalse();
+        cluster.applyMetadata(new Command.SetDirectory(self, 2, 1, 0));
         assertResponds(startGuard(), false);
     }
 }

@@ -23,6 +23,7 @@ import coterie.ring.Partitioner;
 import coterie.ring.Ring;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.lmdb.LockedDirectory;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -72,6 +73,7 @@ record Bootstrap(
             LockedDirectory directory,
             PeerAuthenticator authenticator)
             throws StartException {
+        ReplacedDirectory.rejectIfMarked(directory);
         MetadataLogFile.Content storedLog = MetadataLogFile.read(directory.metadataLogFile());
         ClusterId clusterId = directory.cluster();
         NodeIdentity.Join join = identity.join();
@@ -304,8 +306,17 @@ record Bootstrap(
             throw new StartException(
                     "data directory " + identity.dataDirectory() + " belongs to the node " + node);
         }
-        JoinResponse.Joined joined =
-                JoinClient.join(identity, join, directory.cluster(), authenticator);
+        JoinResponse.Joined joined;
+        try {
+            joined = JoinClient.join(identity, join, directory, authenticator);
+        } catch (StartException.Replaced replaced) {
+            try {
+                directory.removalFile().write(ReplacedDirectory.marker());
+            } catch (IOException e) {
+                replaced.addSuppressed(e);
+            }
+            throw replaced;
+        }
         return saveInitialState(directory, joined.cluster(), new TreeMap<>(), joined.logSnapshot());
     }
 

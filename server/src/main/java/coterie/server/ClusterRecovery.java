@@ -4,7 +4,9 @@ import coterie.config.FileProblem;
 import coterie.consensus.Bytes;
 import coterie.consensus.LogState;
 import coterie.replication.membership.StoredLogSummary;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.membership.paxos.PaxosLog;
 import coterie.ring.ClusterId;
@@ -21,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
@@ -86,6 +89,7 @@ public final class ClusterRecovery implements AutoCloseable {
             throw unusable(path, e);
         }
         lockedDirectories.add(locked);
+        ReplacedDirectory.rejectIfMarked(locked);
         ClusterId bootstrapId = locked.cluster();
         NodeId node = locked.node();
         MetadataLogFile.Content content = MetadataLogFile.read(locked.metadataLogFile());
@@ -173,7 +177,26 @@ public final class ClusterRecovery implements AutoCloseable {
      *     cluster
      */
     public RecoveryPlan plan() throws StartException {
+        for (LockedDirectory locked : lockedDirectories) {
+            rejectIfReplaced(locked);
+        }
         return RecoveryPlan.of(survivors());
+    }
+
+    /** A replaced directory would become a voter that cannot start. */
+    private void rejectIfReplaced(LockedDirectory locked) throws StartException {
+        NodeId node = Objects.requireNonNull(locked.node());
+        DirectoryId directory = Objects.requireNonNull(ReplacedDirectory.idOf(locked));
+        for (Survivor survivor : survivors()) {
+            ClusterMetadata metadata = survivor.log().state();
+            if (metadata != null
+                    && survivor.mayShareClusterWith(
+                            Objects.requireNonNull(nodeStates.get(node)).survivor())
+                    && metadata.directories().isReplaced(node, directory)) {
+                throw new StartException(
+                        "another data directory has taken the place of " + node + "'s: omit it");
+            }
+        }
     }
 
     /**

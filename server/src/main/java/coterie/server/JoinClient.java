@@ -10,9 +10,10 @@ import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.transport.NonMemberCall;
 import coterie.replication.transport.PeerAuthenticator;
 import coterie.replication.transport.RejectionReason;
-import coterie.ring.ClusterId;
 import coterie.ring.Member;
+import coterie.ring.NodeId;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.lmdb.LockedDirectory;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,24 +57,23 @@ final class JoinClient {
     /**
      * Blocks until the cluster has accepted this node.
      *
-     * @param clusterId the cluster that the data directory belongs to, or null
      * @throws StartException if the node cannot join
      */
     static JoinResponse.Joined join(
             NodeIdentity identity,
             NodeIdentity.Join join,
-            @Nullable ClusterId clusterId,
+            LockedDirectory directory,
             PeerAuthenticator authenticator)
             throws StartException {
         // Check the ports first: once the node is a member, the cluster relies on it to start.
         requireFreePort(identity.peer(), "listen for peers");
         requireFreePort(identity.http(), "listen for clients");
-        JoinRequest request = request(identity, join, clusterId);
+        JoinRequest request = request(identity, join, directory);
         JoinClient client =
                 new JoinClient(join.contact(), JoinCodec.encode(request), authenticator);
         Vertx vertx = EventLoops.vertx(1);
         try {
-            return client.sendWithRetries(vertx);
+            return client.sendWithRetries(vertx, identity.id());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartException("cannot join: interrupted", e);
@@ -84,7 +83,7 @@ final class JoinClient {
     }
 
     private static JoinRequest request(
-            NodeIdentity identity, NodeIdentity.Join join, @Nullable ClusterId clusterId) {
+            NodeIdentity identity, NodeIdentity.Join join, LockedDirectory directory) {
         return new JoinRequest(
                 new Member(
                         identity.id(),
@@ -93,10 +92,11 @@ final class JoinClient {
                         Objects.requireNonNullElse(identity.region(), Member.HOME_REGION)),
                 Wildcards.resolve(identity, identity.peer(), Map.of()),
                 join.replaces(),
-                clusterId,
+                directory.cluster(),
                 JoinCodec.formats(),
                 ClusterVersion.LATEST.metadataFormat(),
-                identity.region() != null);
+                identity.region() != null,
+                ReplacedDirectory.idOf(directory));
     }
 
     private static void requireFreePort(HostPort address, String purpose) throws StartException {
@@ -108,7 +108,7 @@ final class JoinClient {
         }
     }
 
-    private JoinResponse.Joined sendWithRetries(Vertx vertx)
+    private JoinResponse.Joined sendWithRetries(Vertx vertx, NodeId self)
             throws StartException, InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         String lastLogged = "";
@@ -119,6 +119,9 @@ final class JoinClient {
                     return joined;
                 }
                 case JoinResponse.Rejected rejected -> {
+                    if (rejected.reason() == JoinResponse.Reason.REPLACED_DIRECTORY) {
+                        throw new StartException.Replaced(self);
+                    }
                     problem = memberAddress + " says: " + rejected.detail();
                     if (!rejected.reason().isRetryable() || System.nanoTime() - deadline > 0) {
                         throw new StartException("cannot join: " + problem);

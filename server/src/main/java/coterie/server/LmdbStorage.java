@@ -196,7 +196,7 @@ final class LmdbStorage implements Storage {
 
     @Override
     public DirectoryId directoryId() {
-        return new DirectoryId(directory.directoryId(), true);
+        return new DirectoryId(directory.directoryId(), directory.mayTakeOver());
     }
 
     @Override

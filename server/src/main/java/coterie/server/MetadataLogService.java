@@ -195,6 +195,7 @@ final class MetadataLogService implements MetadataLogListener {
     @Override
     public void onMetadataChanged(ClusterMetadata metadata) {
         transport.requireVersion(metadata.version());
+        transport.setDirectories(storage.directoryId(), metadata.directories());
         updateTransportMembers(metadata);
     }
 

@@ -102,7 +102,7 @@ final class Readiness {
         for (PeerStatus peer : peers) {
             boolean blocksStartup =
                     switch (peer.rejection()) {
-                        case FORMER_MEMBER, DUPLICATE_PROCESS -> true;
+                        case FORMER_MEMBER, REPLACED_DIRECTORY, DUPLICATE_PROCESS -> true;
                         case UNKNOWN_NODE, OTHER_INITIAL_MEMBERS, INCOMPATIBLE_VERSION ->
                                 !isAdmitted;
                         // An established member starts alone if its peers'
@@ -124,7 +124,8 @@ final class Readiness {
                 node.mayServeStrict(now),
                 node.hasLease(now)
                         && node.healthOf(node.self()) != Health.STARTING
-                        && areSupportedFeaturesEnabled(),
+                        && areSupportedFeaturesEnabled()
+                        && !removalWatcher.isRegistrationPending(),
                 node.isVerified());
     }
 

@@ -12,8 +12,8 @@ public record RemovalNotice(Kind kind, String message) {
         /** The node left, or was replaced while running, and has handed over its data. */
         LEFT_GRACEFULLY,
         /**
-         * The node was removed, or was restarted after it left. The cluster no longer accepts its
-         * data.
+         * The node was removed, had its data directory replaced, or was restarted after it left.
+         * The cluster no longer accepts its data.
          */
         REMOVED,
         /** The node lost its data directory, and bootstrapped a cluster that already exists. */

@@ -82,6 +82,10 @@ final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
         guard.start();
     }
 
+    boolean isRegistrationPending() {
+        return guard.isRegistrationPending();
+    }
+
     void abandon() {
         removalStore.abandon();
     }
@@ -102,6 +106,13 @@ final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
     }
 
     @Override
+    public void storeReplacement() {
+        // A peer that has not learned of the takeover would still accept this node's hints.
+        var _ = transport.close();
+        removalStore.save(ReplacedDirectory.marker(), () -> {});
+    }
+
+    @Override
     public boolean isRemovalStored() {
         return Files.exists(removalFile.path());
     }
@@ -116,6 +127,11 @@ final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
     @Override
     public void onRejectedAsFormerMember(NodeId peer, String detail) {
         guard.onRejectedAsFormerMember(peer, detail);
+    }
+
+    @Override
+    public void onRejectedAsReplaced(NodeId peer) {
+        guard.onRejectedAsReplaced(peer);
     }
 
     /**

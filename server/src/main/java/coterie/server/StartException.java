@@ -1,11 +1,13 @@
 package coterie.server;
 
 import coterie.config.FileProblem;
+import coterie.replication.RemovalGuard;
+import coterie.ring.NodeId;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 
 /** Thrown when a node cannot start. The message explains the cause to the operator. */
-public final class StartException extends Exception {
+public sealed class StartException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
@@ -15,6 +17,15 @@ public final class StartException extends Exception {
 
     StartException(String message, Throwable cause) {
         super(message, cause);
+    }
+
+    /** Another data directory has taken the place of the node's, so no later start can succeed. */
+    public static final class Replaced extends StartException {
+        private static final long serialVersionUID = 1L;
+
+        Replaced(NodeId member) {
+            super(RemovalGuard.replacementReason(member));
+        }
     }
 
     static StartException unreadable(DurableFile file, String remedy, IOException cause) {

@@ -10,8 +10,8 @@ import java.util.List;
  * @param peers the connection state of each other member
  * @param mayServeStrict whether the node may serve strict-quorum requests: it has a ring lease, or
  *     is bootstrapping and does not need one yet
- * @param hasLeaseAndFeatures whether it has a ring lease, and has enabled every feature that all
- *     members support
+ * @param hasLeaseAndFeatures whether it has a ring lease, has registered its data directory, and
+ *     has enabled every feature that all members support
  * @param isVerified whether its peers have confirmed that it has all its earlier writes
  */
 record StartupProgress(

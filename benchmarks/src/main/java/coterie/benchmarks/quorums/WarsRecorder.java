@@ -132,6 +132,11 @@ final class WarsRecorder implements LinkObserver {
             }
 
             @Override
+            public void onRejectedAsReplaced(NodeId peer) {
+                listener.onRejectedAsReplaced(peer);
+            }
+
+            @Override
             public void onUnknownNodeWithNewerEpoch(NodeId peer, Epoch epoch) {
                 listener.onUnknownNodeWithNewerEpoch(peer, epoch);
             }

@@ -151,6 +151,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
             console.line("");
             regionLines(safety.path("regions")).forEach(console::line);
         }
+        cluster.members().forEach(member -> printTakeover(member, console));
         warnIfTooFewPartitions(cluster);
         ringChangeLines(cluster).forEach(console::line);
         console.line("");
@@ -170,6 +171,19 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                         node -> PlanText.formatBytes(node.storage().reclaimableBytes()))
                 .lines()
                 .forEach(console::line);
+    }
+
+    private static void printTakeover(Member member, StandardOutput console) {
+        ClusterDocument.Takeover takeover = member.takeover();
+        if (takeover != null) {
+            console.line(
+                    "takeover: %s has had the data directory %s since %s, in place of %s"
+                            .formatted(
+                                    member.id(),
+                                    takeover.directory(),
+                                    takeover.at(),
+                                    String.join(", ", takeover.replaced())));
+        }
     }
 
     private void printPendingUpgrade(StandardOutput console) {

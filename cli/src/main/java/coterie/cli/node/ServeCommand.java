@@ -62,6 +62,10 @@ public final class ServeCommand implements Subcommand {
             }
             shutdown.await();
             return 0;
+        } catch (StartException.Replaced e) {
+            shutdown.setStatus(ExitStatus.REMOVED_FROM_CLUSTER);
+            announce(new RemovalNotice(RemovalNotice.Kind.REMOVED, String.valueOf(e.getMessage())));
+            return ExitStatus.REMOVED_FROM_CLUSTER.code();
         } catch (StartException | RuntimeException e) {
             shutdown.setStatus(ExitStatus.FAILED);
             if (!node.logsJson()) {

@@ -129,6 +129,13 @@ class BackupTest {
                 load.stopAndAssertPassed();
             }
             await(
+                    "the restored directory has taken over",
+                    () ->
+                            cluster.api(0)
+                                    .getJson("/v1/cluster")
+                                    .at("/members/2/takeover")
+                                    .isObject());
+            await(
                     "n3 has the strong keys",
                     () ->
                             cluster.api(2)

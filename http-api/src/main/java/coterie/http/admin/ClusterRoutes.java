@@ -13,6 +13,7 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.MetadataLogView;
+import coterie.replication.membership.metadata.MemberDirectories;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -25,8 +26,10 @@ import coterie.ring.Topology;
 import coterie.storage.StoredRecord;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -86,9 +89,24 @@ public record ClusterRoutes(
                                     metadataLog.voters().contains(id),
                                     isReachable,
                                     partitionCounts.getOrDefault(id, 0),
-                                    isReachable ? Json.enumLabel(cluster.healthOf(id)) : null));
+                                    isReachable ? Json.enumLabel(cluster.healthOf(id)) : null,
+                                    takeover(id)));
                 });
         return members;
+    }
+
+    private ClusterDocument.@Nullable Takeover takeover(NodeId member) {
+        MemberDirectories.Registration last =
+                cluster.metadata().directories().lastTakeoverOf(member);
+        HexFormat hex = HexFormat.of();
+        return last == null
+                ? null
+                : new ClusterDocument.Takeover(
+                        Instant.ofEpochMilli(last.sinceMillis()).toString(),
+                        hex.toHexDigits(last.current()),
+                        last.replaced().stream()
+                                .map(id -> hex.toHexDigits(id.longValue()))
+                                .toList());
     }
 
     /**

@@ -26,6 +26,7 @@ public record ClusterDocument(
      * A member as the responding node sees it.
      *
      * @param health null for an unreachable member, and in responses before version 0.5.0
+     * @param takeover null unless its data directory has taken the place of another
      */
     public record Member(
             String id,
@@ -38,13 +39,22 @@ public record ClusterDocument(
             boolean voter,
             boolean reachable,
             int partitions,
-            @Nullable String health) {
+            @Nullable String health,
+            @Nullable Takeover takeover) {
 
         /** Releases before 0.4 report no region. */
         public Member {
             region = Objects.requireNonNullElse(region, coterie.ring.Member.HOME_REGION);
         }
     }
+
+    /**
+     * The last time that a new data directory became a member.
+     *
+     * @param at in RFC 3339, by that member's clock
+     * @param replaced the ids of its earlier directories, newest first
+     */
+    public record Takeover(String at, String directory, List<String> replaced) {}
 
     public record Transfer(int partition, String from, String to, long keysSent, long keysTotal) {}
 

@@ -4,6 +4,7 @@ import coterie.consensus.Snapshot;
 import coterie.replication.membership.JoinResponse.Joined;
 import coterie.replication.membership.JoinResponse.Reason;
 import coterie.replication.membership.JoinResponse.Rejected;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
@@ -62,8 +63,12 @@ public final class JoinCodec {
         out.u8(request.formats().command());
         out.u8(request.formats().log());
         out.u8(request.newestMetadataFormat());
-        if (request.namesRegion()) {
-            out.text(request.member().region());
+        DirectoryId directory = request.directory();
+        if (request.namesRegion() || directory != null) {
+            out.text(request.namesRegion() ? request.member().region() : "");
+        }
+        if (directory != null) {
+            directory.encode(out);
         }
         return out.toBytes();
     }
@@ -94,7 +99,8 @@ public final class JoinCodec {
                     cluster.isEmpty() ? null : new ClusterId(cluster),
                     formats,
                     newestMetadataFormat,
-                    !region.isEmpty());
+                    !region.isEmpty(),
+                    DirectoryId.decodeIfPresent(in));
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }

@@ -8,6 +8,7 @@ import coterie.replication.membership.JoinResponse.Rejected;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.ring.ClusterId;
@@ -201,11 +202,22 @@ public final class JoinHandler {
                             + " belongs to the cluster "
                             + cluster);
         }
+        return checkId(request, metadata);
+    }
+
+    private @Nullable Rejected checkId(JoinRequest request, ClusterMetadata metadata) {
+        NodeId id = request.member().id();
         MemberState state = metadata.membership().states().get(id);
         MemberAddress registeredAddress = metadata.addresses().get(id);
         if (metadata.membership().formerMembers().contains(id) || state == MemberState.REMOVED) {
             return new Rejected(
                     Reason.ID_USED_BEFORE, id + " was a member before; ids cannot be reused");
+        }
+        DirectoryId directory = request.directory();
+        if (directory != null && metadata.directories().isReplaced(id, directory)) {
+            return new Rejected(
+                    Reason.REPLACED_DIRECTORY,
+                    "another data directory has taken the place of this one as " + id);
         }
         Rejected wrongRegion = checkRegion(request, metadata);
         if (wrongRegion != null) {
@@ -216,7 +228,7 @@ public final class JoinHandler {
         }
         if (state != null) {
             return !id.equals(view.self()) && !view.isReachable(id)
-                    ? checkAddressIsFree(request, metadata)
+                    ? checkMove(request, metadata)
                     : new Rejected(
                             Reason.ID_IN_USE,
                             id
@@ -254,6 +266,37 @@ public final class JoinHandler {
             }
         }
         return null;
+    }
+
+    /**
+     * An empty directory at a new address may belong to a new node with a mistyped id. A node with
+     * the member's address or directory is not checked, because its settings may predate a change
+     * of the member's zone or weight.
+     */
+    private static @Nullable Rejected checkMove(JoinRequest request, ClusterMetadata metadata) {
+        Member joining = request.member();
+        Member existing = metadata.membership().member(joining.id());
+        if (existing != null && request.cluster() == null) {
+            if (!joining.canOwnPartitions() && existing.canOwnPartitions()) {
+                return contradiction(joining.id(), "is not a standby", "--standby");
+            }
+            if (!joining.zone().equals(Member.DEFAULT_ZONE)
+                    && !joining.zone().equals(existing.zone())) {
+                return contradiction(
+                        joining.id(),
+                        "is in the zone " + existing.zone(),
+                        "--zone " + joining.zone());
+            }
+        }
+        return checkAddressIsFree(request, metadata);
+    }
+
+    private static Rejected contradiction(NodeId id, String fact, String option) {
+        return new Rejected(
+                Reason.ID_IN_USE,
+                ("%1$s is already a member, and %2$s. A new node needs another id. If this node"
+                                + " replaces the lost disk of %1$s, start it without the setting %3$s")
+                        .formatted(id, fact, option));
     }
 
     private static @Nullable Rejected checkRegion(JoinRequest request, ClusterMetadata metadata) {

@@ -1,6 +1,7 @@
 package coterie.replication.membership;
 
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param newestMetadataFormat the newest metadata format that it can read, which may be newer than
  *     the one in {@code formats}
  * @param namesRegion whether the operator has named the member's region
+ * @param directory its data directory, or null if that is empty or the release is before 0.7.0
  */
 public record JoinRequest(
         Member member,
@@ -27,7 +29,8 @@ public record JoinRequest(
         @Nullable ClusterId cluster,
         Formats formats,
         int newestMetadataFormat,
-        boolean namesRegion) {
+        boolean namesRegion,
+        @Nullable DirectoryId directory) {
 
     /** Creates the request of a node that runs this build. */
     public JoinRequest(
@@ -43,7 +46,8 @@ public record JoinRequest(
                 cluster,
                 formats,
                 ClusterVersion.LATEST.metadataFormat(),
-                !member.isInHomeRegion());
+                !member.isInHomeRegion(),
+                null);
     }
 
     /**

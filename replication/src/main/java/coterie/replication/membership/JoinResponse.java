@@ -45,7 +45,9 @@ public sealed interface JoinResponse {
          */
         NOT_COMMITTED(8),
         /** The ring change is invalid, for example because the node to replace is not a member. */
-        REJECTED(9);
+        REJECTED(9),
+        /** Another data directory has taken the place of the joining node's. */
+        REPLACED_DIRECTORY(10);
 
         private final int code;
 

@@ -1,6 +1,7 @@
 package coterie.replication.transport;
 
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param runId the random id of this run of its process, or 0 if omitted
  * @param clusterId the cluster's unique id from the metadata, or null if unknown
  * @param movedPeers the sender's peers that have announced an address which its metadata lacks
+ * @param directory the sender's data directory, or null before 0.7.0
  */
 record Greeting(
         ClusterId bootstrapId,
@@ -41,7 +43,8 @@ record Greeting(
         InitialMemberFingerprint initialMembers,
         long runId,
         @Nullable ClusterId clusterId,
-        Map<NodeId, HostPort> movedPeers) {
+        Map<NodeId, HostPort> movedPeers,
+        @Nullable DirectoryId directory) {
 
     /** The feature bit of a node that runs with {@code upgrade.hold}. */
     static final long UPGRADE_HOLD_BIT = 4;
@@ -82,7 +85,8 @@ record Greeting(
                 InitialMemberFingerprint.UNKNOWN,
                 0,
                 null,
-                Map.of());
+                Map.of(),
+                null);
     }
 
     /** The feature bits that a release announces. */

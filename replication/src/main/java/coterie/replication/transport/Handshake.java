@@ -1,5 +1,6 @@
 package coterie.replication.transport;
 
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
@@ -97,6 +98,10 @@ final class Handshake {
         ClusterId clusterId = peers.clusterId();
         out.text(clusterId == null ? "" : clusterId.value());
         writeMovedPeers(out);
+        DirectoryId directory = peers.ownDirectory();
+        if (directory != null) {
+            directory.encode(out);
+        }
         return HandshakeFrame.framed(out);
     }
 
@@ -109,7 +114,11 @@ final class Handshake {
         List<Peer> candidates = new ArrayList<>(peers.all());
         // If they do not all fit, each handshake names others.
         Collections.shuffle(candidates);
-        int room = FrameReader.HANDSHAKE_LIMIT_BYTES - out.size() - Short.BYTES;
+        int room =
+                FrameReader.HANDSHAKE_LIMIT_BYTES
+                        - out.size()
+                        - Short.BYTES
+                        - DirectoryId.ENCODED_BYTES;
         for (Peer peer : candidates) {
             HostPort address = peer.movedAddress();
             if (address != null) {
@@ -123,12 +132,11 @@ final class Handshake {
                 }
             }
         }
-        if (!moved.isEmpty()) {
-            out.varint(moved.size());
-            for (Map.Entry<String, String> peer : moved) {
-                out.text(peer.getKey());
-                out.text(peer.getValue());
-            }
+
+        out.varint(moved.size());
+        for (Map.Entry<String, String> peer : moved) {
+            out.text(peer.getKey());
+            out.text(peer.getValue());
         }
     }
 
@@ -237,6 +245,12 @@ final class Handshake {
             return new Rejected(
                     RejectionReason.INCOMPATIBLE_VERSION,
                     "node " + node + " runs an older version, and the cluster's upgrade is final");
+        }
+        if (peers.isReplaced(greeting)) {
+            return new Rejected(
+                    RejectionReason.REPLACED_DIRECTORY,
+                    "another data directory has taken the place of node %s at %s"
+                            .formatted(node, greeting.peerAddress()));
         }
         if (peer.isConnectedToOtherRun(greeting.runId())) {
             return new Rejected(
@@ -354,7 +368,8 @@ final class Handshake {
                     InitialMemberFingerprint.read(in),
                     in.remaining() == 0 ? 0 : in.u64(),
                     readCluster(in),
-                    readMovedPeers(in));
+                    readMovedPeers(in),
+                    DirectoryId.decodeIfPresent(in));
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }

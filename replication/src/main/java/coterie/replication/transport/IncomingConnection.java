@@ -94,9 +94,10 @@ final class IncomingConnection {
         return state == State.AWAITING_HANDSHAKE;
     }
 
-    /** Whether the peer is no longer a member, or has moved to another address. */
+    /** Whether the peer is no longer a member, has moved to another address, or was replaced. */
     boolean isPeerRetired() {
-        return remotePeer != null && remotePeer.isRetired();
+        return (remotePeer != null && remotePeer.isRetired())
+                || (greeting != null && transport.peers().isReplaced(greeting));
     }
 
     /** Rejects the connection without reading its handshake. */

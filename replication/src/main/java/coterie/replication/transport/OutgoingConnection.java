@@ -63,6 +63,7 @@ final class OutgoingConnection {
     private FrameReader reader = new FrameReader();
     private @Nullable NetSocketInternal socket;
     private @Nullable Timer timer;
+    private @Nullable Greeting welcome;
     private HostPort attemptedAddress;
     private Future<HostPort> resolvedAddress = Future.failedFuture("no attempt has begun");
     private int redialsLeft = MAX_REDIALS;
@@ -148,6 +149,12 @@ final class OutgoingConnection {
             retry();
         } else if (socket != null) {
             disconnectAndRetry("it is cut off by a simulated network partition");
+        }
+    }
+
+    void disconnectIfReplaced() {
+        if (state == State.READY && welcome != null && transport.peers().isReplaced(welcome)) {
+            disconnectAndRetry("another data directory has taken its place");
         }
     }
 
@@ -295,6 +302,7 @@ final class OutgoingConnection {
 
     private void onEstablished(NetSocketInternal newSocket, Greeting greeting) {
         cancelTimer();
+        welcome = greeting;
         state = State.READY;
         redialsLeft = MAX_REDIALS;
         failures = 0;

@@ -188,10 +188,13 @@ final class Peer {
             usesAlternateAddress = !usesAlternateAddress;
         }
         markUnreachableIfDisconnected();
-        if (!retired
-                && peerRejection != null
-                && peerRejection.reason() == RejectionReason.FORMER_MEMBER) {
+        if (retired || peerRejection == null) {
+            return;
+        }
+        if (peerRejection.reason() == RejectionReason.FORMER_MEMBER) {
             peers.notifyRejectedAsFormerMember(id, peerRejection.detail());
+        } else if (peerRejection.reason() == RejectionReason.REPLACED_DIRECTORY) {
+            peers.notifyRejectedAsReplaced(id);
         }
     }
 

@@ -65,10 +65,7 @@ final class PeerServer {
         connection.open(connections::remove);
     }
 
-    /**
-     * Closes the connections of peers that have left the cluster or changed their address.
-     * Thread-safe.
-     */
+    /** Closes the connections of peers that have left, moved or were replaced. Thread-safe. */
     void closeRetired() {
         loop.context()
                 .runOnContext(_ ->

@@ -1,7 +1,9 @@
 package coterie.replication.transport;
 
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.metadata.MemberDirectories;
 import coterie.replication.shard.PeerListener;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
@@ -167,6 +169,18 @@ public final class PeerTransport {
      */
     public void setClusterId(@Nullable ClusterId clusterId) {
         peers.setClusterId(clusterId);
+    }
+
+    /**
+     * Sets this node's data directory, which each handshake announces, and those of the members.
+     * Replaced directories are disconnected and rejected.
+     */
+    public void setDirectories(DirectoryId own, MemberDirectories registered) {
+        peers.setDirectories(own, registered);
+        TransportContext context = startedContext;
+        if (context != null) {
+            reconcileConnections(context);
+        }
     }
 
     /** From now on peers that do not support the version are rejected. */

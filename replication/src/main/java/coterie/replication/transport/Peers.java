@@ -1,7 +1,9 @@
 package coterie.replication.transport;
 
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.metadata.MemberDirectories;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.transport.message.Message;
 import coterie.ring.ClusterId;
@@ -27,6 +29,8 @@ final class Peers {
     private volatile @Nullable ClusterId clusterId;
     private volatile SimulatedNetwork network = SimulatedNetwork.NONE;
     private volatile ClusterVersion requiredVersion = ClusterVersion.V0_1;
+    private volatile @Nullable DirectoryId ownDirectory;
+    private volatile MemberDirectories directories = MemberDirectories.NONE;
 
     /** An immutable snapshot of the current peers and the former members. */
     private record MemberSnapshot(SortedMap<NodeId, Peer> peers, Set<NodeId> formerMembers) {}
@@ -73,6 +77,21 @@ final class Peers {
         if (peer != null) {
             peer.setAlternateAddress(address, false);
         }
+    }
+
+    void setDirectories(DirectoryId own, MemberDirectories registered) {
+        ownDirectory = own;
+        directories = registered;
+    }
+
+    @Nullable DirectoryId ownDirectory() {
+        return ownDirectory;
+    }
+
+    /** Whether another data directory has taken the place of the sender's. */
+    boolean isReplaced(Greeting greeting) {
+        DirectoryId directory = greeting.directory();
+        return directory != null && directories.isReplaced(greeting.node(), directory);
     }
 
     void setNetwork(SimulatedNetwork simulated) {
@@ -155,6 +174,13 @@ final class Peers {
         PeerListener currentListener = listener;
         if (currentListener != null) {
             currentListener.onRejectedAsFormerMember(peer, detail);
+        }
+    }
+
+    void notifyRejectedAsReplaced(NodeId peer) {
+        PeerListener currentListener = listener;
+        if (currentListener != null) {
+            currentListener.onRejectedAsReplaced(peer);
         }
     }
 

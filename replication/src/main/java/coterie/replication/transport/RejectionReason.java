@@ -35,7 +35,9 @@ public enum RejectionReason {
     /** Another process with the peer's id is already connected. */
     DUPLICATE_PROCESS(12),
     /** The peer lacks the cluster's secret, or a certificate for its node id. */
-    UNTRUSTED(13);
+    UNTRUSTED(13),
+    /** Another data directory has taken the place of the peer's. */
+    REPLACED_DIRECTORY(14);
 
     private final int code;
 

@@ -93,6 +93,7 @@ public final class ShardLoop {
                     }
                     return isRetired;
                 });
+        connections.values().forEach(OutgoingConnection::disconnectIfReplaced);
         for (Peer peer : peers) {
             if (!peer.isRetired() && !connections.containsKey(peer.id())) {
                 OutgoingConnection connection = connect.apply(peer);

@@ -9,6 +9,7 @@ import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.replication.membership.JoinResponse.Reason;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.ring.ClusterId;
@@ -146,5 +147,20 @@ class JoinCodecTest {
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> JoinCodec.decodeResponse(unknownKind))
                 .withMessageContaining("unknown join response kind 9");
+    }
+
+    @Test
+    void theDirectoryFollowsAnEmptyRegion() throws MalformedException {
+        byte[] bytes =
+                HexFormat.of()
+                        .parseHex(
+                                HexFormat.of().formatHex(JoinCodec.encode(MINIMAL_REQUEST))
+                                        + "00"
+                                        + "01"
+                                        + "0000000000000007");
+        JoinRequest request = JoinCodec.decodeRequest(bytes);
+        assertThat(request.directory()).isEqualTo(new DirectoryId(7, false));
+        assertThat(request.namesRegion()).isFalse();
+        assertThat(JoinCodec.encode(request)).isEqualTo(bytes);
     }
 }

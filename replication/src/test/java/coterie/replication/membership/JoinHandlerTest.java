@@ -14,6 +14,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
@@ -35,6 +36,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests join requests against a fake metadata log. */
 class JoinHandlerTest {
@@ -135,7 +138,11 @@ class JoinHandlerTest {
 
     private static JoinRequest request(NodeId id, int port, int weight) {
         return new JoinRequest(
-                new Member(id, "a", weight), address(port), null, null, JoinCodec.formats());
+                new Member(id, Member.DEFAULT_ZONE, weight),
+                address(port),
+                null,
+                null,
+                JoinCodec.formats());
     }
 
     private static JoinRequest replacing(NodeId replaced) {
@@ -229,6 +236,65 @@ class JoinHandlerTest {
         assertThat(state(N2)).isEqualTo(MemberState.ACTIVE);
     }
 
+    private static JoinRequest asN2(
+            String zone, int weight, int port, @Nullable DirectoryId directory) {
+        return new JoinRequest(
+                new Member(N2, zone, weight),
+                address(port),
+                null,
+                directory == null ? null : CLUSTER,
+                JoinCodec.formats(),
+                ClusterVersion.LATEST.metadataFormat(),
+                false,
+                directory);
+    }
+
+    private void setN2(String zone, int weight) {
+        metadata =
+                ClusterMetadata.initial(
+                                Ring.initial(
+                                        List.of(Member.of(N1), new Member(N2, zone, weight)), 8),
+                                Map.of(N1, address(1), N2, address(2)))
+                        .upgradedTo(ClusterVersion.LATEST);
+        unreachable.add(N2);
+    }
+
+    @Test
+    void aNewMachineThatContradictsAStoppedMemberDoesNotTakeItsPlace() {
+        setN2("b", 2);
+        assertRejected(asN2("b", 0, 4, null), Reason.ID_IN_USE, "is not a standby", "--standby");
+        assertRejected(asN2("d", 1, 4, null), Reason.ID_IN_USE, "in the zone b", "--zone d");
+        assertRejected(inRegion(2, "east", 1, null), Reason.REJECTED, "cannot move to east");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, b, 1", "2, default, 1", "0, b, 0", "0, default, 1"})
+    void aLostDiskIsReplacedWithOrWithoutTheMembersSettings(
+            int memberWeight, String zone, int weight) {
+        setN2("b", memberWeight);
+        assertThat(send(asN2(zone, weight, 4, null))).isInstanceOf(JoinResponse.Joined.class);
+        assertThat(metadata.membership().member(N2)).isEqualTo(new Member(N2, "b", memberWeight));
+    }
+
+    @Test
+    void outdatedSettingsAreAcceptedWithTheMembersAddressOrDirectory() {
+        setN2("b", 2);
+        assertThat(send(asN2("old", 0, 2, null))).isInstanceOf(JoinResponse.Joined.class);
+        assertThat(send(asN2("old", 0, 4, new DirectoryId(1, true))))
+                .isInstanceOf(JoinResponse.Joined.class);
+    }
+
+    @Test
+    void aReplacedDirectoryNeitherJoinsNorMovesItsMember() {
+        setN2("b", 1);
+        metadata = metadata.apply(new Command.SetDirectory(N2, 1, 0, 0)).state();
+        metadata = metadata.apply(new Command.SetDirectory(N2, 2, 1, 0)).state();
+        assertRejected(asN2("b", 1, 2, new DirectoryId(1, true)), Reason.REPLACED_DIRECTORY, "n2");
+        assertRejected(asN2("b", 1, 4, new DirectoryId(9, false)), Reason.REPLACED_DIRECTORY, "n2");
+        assertThat(send(asN2("b", 1, 4, new DirectoryId(2, true))))
+                .isInstanceOf(JoinResponse.Joined.class);
+    }
+
     @Test
     void invalidJoinIsRejectedWithReason() {
         assertRejected(request(N2, 4, 1), Reason.ID_IN_USE, "n2 is already a member, at h:2");
@@ -272,7 +338,8 @@ class JoinHandlerTest {
                         null,
                         baseRequest.formats(),
                         1,
-                        false);
+                        false,
+                        null);
         metadata = metadata.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state();
         assertRejected(
                 oldVersionRequest,
@@ -358,7 +425,8 @@ class JoinHandlerTest {
                 null,
                 JoinCodec.formats(),
                 ClusterVersion.LATEST.metadataFormat(),
-                true);
+                true,
+                null);
     }
 
     @Test

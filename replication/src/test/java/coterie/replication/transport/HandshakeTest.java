@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.metadata.MemberDirectories;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -60,16 +62,13 @@ class HandshakeTest {
                         new HostPort("h", 2),
                         fixture.settings(N1).peers(),
                         TransportFixture.LIMITS);
+        Peers peers = new Peers(settings, new TransportCounters());
+        peers.setDirectories(new DirectoryId(5, true), MemberDirectories.NONE);
         Handshake handshake =
-                new Handshake(
-                        settings,
-                        new Peers(settings, new TransportCounters()),
-                        1,
-                        () -> List.of(7L),
-                        () -> new Epoch(3));
+                new Handshake(settings, peers, 1, () -> List.of(7L), () -> new Epoch(3));
         assertThat(HexFormat.of().formatHex(handshake.hello(0).getBytes()))
                 .isEqualTo(
-                        "0000004f"
+                        "00000059"
                                 + "436f7465"
                                 + "01"
                                 + "0001"
@@ -91,7 +90,10 @@ class HandshakeTest {
                                 + "000000000000017b"
                                 + "00"
                                 + "0000000000000000"
-                                + "00");
+                                + "00"
+                                + "00"
+                                + "02"
+                                + "0000000000000005");
         assertThat(
                         HexFormat.of()
                                 .formatHex(
@@ -288,6 +290,32 @@ class HandshakeTest {
     }
 
     @Test
+    void aReplacedDirectoryIsDisconnectedAndRejectedInBothDirections() throws Exception {
+        RecordingPeerListener oldListener = new RecordingPeerListener();
+        PeerTransport old = fixture.start(settingsWithRunId(N2, 2), oldListener);
+        old.setDirectories(new DirectoryId(1, true), MemberDirectories.NONE);
+        PeerTransport n1 = fixture.start(settingsWithRunId(N1, 1), listener);
+        listener.waitFor("connected n2");
+        oldListener.waitFor("connected n1");
+
+        n1.setDirectories(
+                new DirectoryId(7, true),
+                new MemberDirectories(
+                        new TreeMap<>(
+                                Map.of(
+                                        N2,
+                                        new MemberDirectories.Registration(2, 0, List.of(1L))))));
+
+        listener.waitFor("disconnected n2");
+        oldListener.waitFor("replaced, says n1");
+        try (RawPeer successor = new RawPeer(fixture.address(N1))) {
+            assertThat(successor.sendHello(settingsWithRunId(N2, 3), settingsWithRunId(N1, 1)))
+                    .isInstanceOf(Handshake.Accepted.class);
+        }
+        assertThat(n1.statistics().outgoingConnections()).isZero();
+    }
+
+    @Test
     void rejectsDifferentMajorVersionWithoutReadingTheBody() throws Exception {
         byte[] hello = Arrays.copyOf(helloOf(fixture.settings(N2)), 9);
         hello[6] = 2;
@@ -328,7 +356,8 @@ class HandshakeTest {
     @Test
     void rejectsTruncatedHelloUnlessItMatchesAnOlderFormat() throws Exception {
         byte[] hello = helloOf(fixture.settings(N2));
-        Set<Integer> validLengths = Set.of(hello.length - 10, hello.length - 9, hello.length - 1);
+        Set<Integer> validLengths =
+                Set.of(hello.length - 11, hello.length - 10, hello.length - 2, hello.length - 1);
         for (int length : validLengths) {
             assertThat(readHelloAtN1(Arrays.copyOf(hello, length)))
                     .isInstanceOf(Handshake.Accepted.class);

@@ -35,6 +35,11 @@ class RecordingPeerListener implements PeerListener {
         connectionEvents.add("rejected by " + peer + ": " + detail);
     }
 
+    @Override
+    public void onRejectedAsReplaced(NodeId peer) {
+        connectionEvents.add("replaced, says " + peer);
+    }
+
     /** Waits for the next message. */
     Received nextMessage() throws InterruptedException {
         return Await.next(messages);

@@ -2,12 +2,15 @@ package coterie.server.timeline;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.MemberDirectories;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
+import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.RingChange;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -36,7 +39,21 @@ final class MetadataLines {
         if (before.version() != after.version()) {
             lines.add("the upgrade to cluster version " + name(after.version()) + " is final");
         }
+        for (NodeId member : to.states().keySet()) {
+            MemberDirectories.Registration takeover = after.directories().lastTakeoverOf(member);
+            if (takeover != null && takeover.current() != before.directories().currentOf(member)) {
+                lines.add(takeover(member, takeover));
+            }
+        }
         return lines;
+    }
+
+    private static String takeover(NodeId member, MemberDirectories.Registration registration) {
+        return "the data directory %s has taken the place of %s as %s"
+                .formatted(
+                        HexFormat.of().toHexDigits(registration.current()),
+                        HexFormat.of().toHexDigits(registration.replaced().getFirst()),
+                        member);
     }
 
     static String summary(ClusterMetadata metadata) {

@@ -46,6 +46,7 @@ public final class DataDirectory implements AutoCloseable {
     static final String METADATA_FILE_NAME = "coterie.agreement";
     static final String RUN_HISTORY_FILE_NAME = "coterie.lives";
     static final String ADDRESS_FILE_NAME = "coterie.address";
+    static final String REMOVAL_FILE_NAME = "coterie.removed";
 
     /**
      * The active memtables of all shards may use the heap divided by this number. The memtables
@@ -147,6 +148,11 @@ public final class DataDirectory implements AutoCloseable {
         return label.directoryId();
     }
 
+    /** Whether 0.7.0 or later has created or restored the directory. */
+    public boolean mayTakeOver() {
+        return label.mayTakeOver();
+    }
+
     /**
      * A number, never 0, that survives renaming the directory but not copying it file by file. It
      * is derived from the inode and creation time of the lock file, which is never written. Copying
@@ -182,7 +188,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** The file that exists once a peer has reported this node's removal. */
     public DurableFile removalFile() {
-        return new DurableFile(path, "coterie.removed");
+        return new DurableFile(path, REMOVAL_FILE_NAME);
     }
 
     /** The file with the time of the last completed backup. */

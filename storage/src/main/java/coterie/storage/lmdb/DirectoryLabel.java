@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.zip.CRC32C;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param directoryId a random id of this directory
  * @param format the version of the directory's layout
  * @param release the number of the release that created the directory, starting at 1
+ * @param mayTakeOver whether 0.7.0 or later has created or restored the directory
  */
 record DirectoryLabel(
         ClusterId cluster,
@@ -30,7 +32,8 @@ record DirectoryLabel(
         ShardMap shards,
         long directoryId,
         int format,
-        int release) {
+        int release,
+        boolean mayTakeOver) {
 
     static final String FILE_NAME = "coterie.folder";
 
@@ -57,10 +60,11 @@ record DirectoryLabel(
     private static final int CURRENT_RELEASE = 2;
 
     private static final String TITLE = "coterie data folder";
+    private static final String TAKEOVER_LINE = "takeover yes";
 
     /** Creates the label of a new directory. */
     DirectoryLabel(ClusterId cluster, NodeId node, ShardMap shards, long directoryId) {
-        this(cluster, node, shards, directoryId, FORMAT_OF_FIRST_RELEASE, CURRENT_RELEASE);
+        this(cluster, node, shards, directoryId, FORMAT_OF_FIRST_RELEASE, CURRENT_RELEASE, true);
     }
 
     /**
@@ -102,7 +106,8 @@ record DirectoryLabel(
                     format,
                     lines.stream().anyMatch(line -> line.startsWith("release "))
                             ? Integer.parseInt(valueOf(lines, "release"))
-                            : 1);
+                            : 1,
+                    lines.contains(TAKEOVER_LINE));
         } catch (IllegalArgumentException e) {
             throw corruptionError(directory, "is invalid (" + e.getMessage() + ")", e);
         }
@@ -117,7 +122,8 @@ record DirectoryLabel(
             return this;
         }
         write(directory, minFormat);
-        return new DirectoryLabel(cluster, node, shards, directoryId, minFormat, release);
+        return new DirectoryLabel(
+                cluster, node, shards, directoryId, minFormat, release, mayTakeOver);
     }
 
     private static DirectoryRejectedException corruptionError(
@@ -157,14 +163,18 @@ record DirectoryLabel(
 
     void write(Path directory, int format) throws IOException {
         List<String> lines =
-                List.of(
-                        TITLE,
-                        "format " + format,
-                        "cluster " + cluster,
-                        "node " + node,
-                        "shards " + shards.shards(),
-                        "release " + release,
-                        String.format(Locale.ROOT, "folder %016x", directoryId));
+                new ArrayList<>(
+                        List.of(
+                                TITLE,
+                                "format " + format,
+                                "cluster " + cluster,
+                                "node " + node,
+                                "shards " + shards.shards(),
+                                "release " + release,
+                                String.format(Locale.ROOT, "folder %016x", directoryId)));
+        if (mayTakeOver) {
+            lines.add(TAKEOVER_LINE);
+        }
         String text = String.join("\n", lines) + "\n" + checksum(lines) + "\n";
         DurableFile.replace(
                 directory, FILE_NAME, ByteBuffer.wrap(text.getBytes(StandardCharsets.ISO_8859_1)));

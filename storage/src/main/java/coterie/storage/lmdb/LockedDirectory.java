@@ -157,6 +157,21 @@ public final class LockedDirectory implements AutoCloseable {
         return label == null ? null : label.node();
     }
 
+    /** See {@link DataDirectory#directoryId}. Returns 0 if the directory is unassigned. */
+    public long directoryId() {
+        return label == null ? 0 : label.directoryId();
+    }
+
+    /** See {@link DataDirectory#mayTakeOver}. */
+    public boolean mayTakeOver() {
+        return label == null || label.mayTakeOver();
+    }
+
+    /** See {@link DataDirectory#removalFile}. */
+    public DurableFile removalFile() {
+        return new DurableFile(path, DataDirectory.REMOVAL_FILE_NAME);
+    }
+
     /** Whether no earlier release can open the directory. */
     public boolean hasLatestFormat() {
         return label != null && label.format() == DirectoryLabel.LATEST_FORMAT;
@@ -257,7 +272,8 @@ public final class LockedDirectory implements AutoCloseable {
                         new ShardMap(shards),
                         new SecureRandom().nextLong(),
                         DirectoryLabel.FORMAT_OF_FIRST_RELEASE,
-                        release)
+                        release,
+                        true)
                 .write(path);
     }
 

@@ -141,6 +141,18 @@ final class DataDirectoryTest {
     }
 
     @Test
+    void onlyADirectoryOfThisReleaseMayTakeOverWhateverItsFormat() throws IOException {
+        openAndClose();
+        assertThat(DirectoryLabel.read(path()).mayTakeOver()).isTrue();
+        new DirectoryLabel(CLUSTER, N1, new ShardMap(3), 7, 2, 2, false).write(path());
+        try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
+            directory.raiseFormat(DirectoryLabel.LATEST_FORMAT);
+            assertThat(directory.mayTakeOver()).isFalse();
+        }
+        assertThat(DirectoryLabel.read(path()).mayTakeOver()).isFalse();
+    }
+
+    @Test
     void directoryOfNewerFormatIsRejected() throws IOException {
         openAndClose();
         new DirectoryLabel(CLUSTER, N1, new ShardMap(3), 7)

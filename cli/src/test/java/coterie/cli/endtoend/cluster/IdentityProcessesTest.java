@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import java.io.IOException;
@@ -13,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -234,6 +237,167 @@ class IdentityProcessesTest {
         PartitionableCluster.await(
                 "n3 has its data at its new address",
                 () -> hasPeerPorts(0, 5) && get(0, "/v1/kv/b/k?replica=n3").equals("v"));
+    }
+
+    @Test
+    void aReplacedDirectoryStaysOutAndItsKeysCanBeRecovered() throws IOException {
+        String members = "--cluster=" + clusterOption(0, 1, 2);
+        String contact = "--join=127.0.0.1:" + peerPorts.get(0);
+        NodeUnderTest n1 = launch("one", "n1", 0, members);
+        NodeUnderTest n2 = launch("two", "n2", 1, members);
+        NodeUnderTest old = launch("old", "n3", 2, members, "--storage.shards=2");
+        awaitReady(n1, n2, old);
+        PartitionableCluster.await("n3 has registered its directory", () -> hasRegistered("old"));
+        List<String> keys = writeSingleCopiesToN3();
+        old.kill();
+        List.of("moved", "joining", "bootstrapping", "damaged").forEach(name -> copy("old", name));
+        PartitionableCluster.await(
+                "n1 misses n3",
+                () -> !document(0, "/v1/cluster").at("/members/2/reachable").asBoolean());
+
+        NodeUnderTest mistyped = launch("new", "n3", 3, contact, "--standby");
+        assertThat(mistyped.exitStatus()).isEqualTo(1);
+        assertThat(mistyped.stderr()).contains("n3 is already a member, and is not a standby");
+        NodeUnderTest successor = launch("new", "n3", 3, contact);
+        awaitReady(successor);
+        for (NodeUnderTest peer : List.of(n1, n2)) {
+            PartitionableCluster.await(
+                    "the takeover is logged",
+                    () -> peer.stderr().contains("has taken the place of"));
+        }
+        assertThat(run("status").assertSuccess())
+                .containsOnlyOnce("takeover: ")
+                .contains("takeover: n3");
+        assertThat(directory.resolve("old/coterie.folder"))
+                .content()
+                .contains(
+                        "folder "
+                                + document(0, "/v1/cluster")
+                                        .at("/members/2/takeover/replaced/0")
+                                        .asText()
+                                + "\n");
+
+        assertReplaced(launch("old", "n3", 2, contact));
+        assertKeysAreRecovered(keys.get(0), keys.get(1));
+
+        stop(successor);
+        assertReplaced(launch("moved", "n3", 4));
+        Files.delete(directory.resolve("joining/coterie.agreement"));
+        assertReplaced(launch("joining", "n3", 2, contact));
+        Files.delete(directory.resolve("bootstrapping/coterie.agreement"));
+        assertReplaced(launch("bootstrapping", "n3", 2, members));
+        assertThat(hasPeerPorts(0, 0, 1, 3)).isTrue();
+
+        stop(n1, n2);
+        assertReplaced(launch("old", "n3", 2));
+        assertReplaced(launch("joining", "n3", 2, contact));
+        assertThat(CliResult.run("recover", "--data", path("one"), "--data", path("damaged")).err())
+                .contains("the place of n3's: omit it");
+        assertDamageIsReported();
+    }
+
+    /** On an overloaded machine, a node stops waiting for that before it is ready. */
+    private boolean hasRegistered(String data) {
+        try {
+            String label = Files.readString(directory.resolve(data + "/coterie.folder"));
+            byte[] log = Files.readAllBytes(directory.resolve(data + "/coterie.agreement"));
+            return HexFormat.of()
+                    .formatHex(log)
+                    .contains(label.replaceAll("(?s).*\nfolder (\\w+).*", "$1"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private List<String> writeSingleCopiesToN3() {
+        List<String> keys =
+                IntStream.range(0, 100)
+                        .mapToObj(i -> "k" + i)
+                        .filter(key ->
+                                document(0, "/v1/cluster/preference-list?bucket=b&key=" + key)
+                                        .at("/primaries/0")
+                                        .toString()
+                                        .contains("n3"))
+                        .limit(2)
+                        .toList();
+        keys.forEach(key -> putSingleCopy(key, "old"));
+        return keys;
+    }
+
+    private void putSingleCopy(String key, String value) {
+        PartitionableCluster.await(
+                "n3 stores " + key,
+                () ->
+                        put(
+                                                0,
+                                                key,
+                                                value,
+                                                Map.of(
+                                                        "Coterie-N",
+                                                        "1",
+                                                        "Coterie-Quorum",
+                                                        "strict",
+                                                        "Coterie-Overwrite",
+                                                        "true"))
+                                        .status()
+                                == 204);
+    }
+
+    private static void assertReplaced(NodeUnderTest node) {
+        assertThat(node.exitStatus()).isEqualTo(3);
+        assertThat(node.stderr()).contains("export-all --from-data");
+    }
+
+    private void assertKeysAreRecovered(String lost, String rewritten) throws IOException {
+        PartitionableCluster.await(
+                "the key reads as absent", () -> client(0).get("/v1/kv/b/" + lost).status() == 404);
+        put(0, rewritten, "new", Map.of()).requireSuccess();
+        Map<Path, Integer> before = hashesOfFiles("old");
+
+        run("export-all", path("dump"), "--from-data", path("old")).assertSuccess();
+        CliResult imported = run("import", "b", path("dump/1-b.jsonl"), "--only-missing");
+
+        imported.assertSuccess();
+        assertThat(imported.err()).contains("1 stored", "1 skipped", "keys that were deleted");
+        assertThat(get(0, "/v1/kv/b/" + lost)).contains("old");
+        assertThat(get(0, "/v1/kv/b/" + rewritten)).isEqualTo("new");
+        assertThat(hashesOfFiles("old")).isEqualTo(before);
+        assertThat(directory.resolve("dump")).isDirectoryNotContaining("glob:**.zip*");
+        assertThat(run("export-all", path("none"), "--from-data", path("one")).err())
+                .contains("is in use");
+    }
+
+    private void assertDamageIsReported() throws IOException {
+        Files.move(directory.resolve("damaged/shard-0"), directory.resolve("lost"));
+        Files.write(directory.resolve("damaged/shard-1/data.mdb"), new byte[1 << 16]);
+        CliResult result = run("export-all", path("rest"), "--from-data", path("damaged"));
+        assertThat(result.status()).isEqualTo(1);
+        assertThat(directory.resolve("rest/omitted.txt"))
+                .as(result.err())
+                .content()
+                .contains("shard-0 is missing", "shard-1 is corrupt");
+    }
+
+    private Map<Path, Integer> hashesOfFiles(String data) throws IOException {
+        Map<Path, Integer> hashes = new TreeMap<>();
+        try (Stream<Path> files = Files.walk(directory.resolve(data))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                hashes.put(file, Arrays.hashCode(Files.readAllBytes(file)));
+            }
+        }
+        return hashes;
+    }
+
+    private String path(String name) {
+        return directory.resolve(name).toString();
+    }
+
+    private CliResult run(String... arguments) {
+        return CliResult.run(
+                Stream.concat(
+                                Stream.of(arguments),
+                                Stream.of("--url=http://127.0.0.1:" + httpPorts.get(0)))
+                        .toArray(String[]::new));
     }
 
     private boolean hasPeerPorts(int through, int... portIndexes) {

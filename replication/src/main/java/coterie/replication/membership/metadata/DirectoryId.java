@@ -1,5 +1,10 @@
 package coterie.replication.membership.metadata;
 
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Identifies a data directory. A copy has the same id, and a restored backup a new one.
  *
@@ -7,4 +12,21 @@ package coterie.replication.membership.metadata;
  * @param mayTakeOver false if a release before 0.7.0 has created the directory. The metadata may
  *     not know that it was replaced, so it can only be its member's first registered one
  */
-public record DirectoryId(long value, boolean mayTakeOver) {}
+public record DirectoryId(long value, boolean mayTakeOver) {
+    public static final int ENCODED_BYTES = 1 + Long.BYTES;
+
+    private static final int ABSENT = 0;
+    private static final int FIRST_ONLY = 1;
+    private static final int MAY_TAKE_OVER = 2;
+
+    public void encode(Output out) {
+        out.u8(mayTakeOver ? MAY_TAKE_OVER : FIRST_ONLY);
+        out.u64(value);
+    }
+
+    /** Reads the optional last field of a message. Releases before 0.7.0 omit it. */
+    public static @Nullable DirectoryId decodeIfPresent(Input in) throws MalformedException {
+        int kind = in.remaining() == 0 ? ABSENT : in.u8();
+        return kind == ABSENT ? null : new DirectoryId(in.u64(), kind == MAY_TAKE_OVER);
+    }
+}

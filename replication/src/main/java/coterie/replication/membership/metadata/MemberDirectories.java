@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Says which data directory each member is. A new directory takes its member's place, and the one
@@ -25,6 +26,8 @@ public record MemberDirectories(SortedMap<NodeId, Registration> byMember) {
     public static final int MAX_REPLACED = 64;
 
     /**
+     * The directories of one member.
+     *
      * @param sinceMillis the wall time of the registration, for operators
      * @param replaced the member's earlier directories, newest first
      */
@@ -44,6 +47,12 @@ public record MemberDirectories(SortedMap<NodeId, Registration> byMember) {
         return registration == null ? 0 : registration.current();
     }
 
+    /** Returns null unless the member's directory has taken the place of another. */
+    public @Nullable Registration lastTakeoverOf(NodeId member) {
+        Registration registration = byMember.get(member);
+        return registration == null || registration.replaced().isEmpty() ? null : registration;
+    }
+
     /** Whether another directory has taken the place of this one. */
     public boolean isReplaced(NodeId member, DirectoryId directory) {
         Registration registration = byMember.get(member);
@@ -56,7 +65,9 @@ public record MemberDirectories(SortedMap<NodeId, Registration> byMember) {
     MemberDirectories apply(Command.SetDirectory command) {
         NodeId member = command.member();
         long current = currentOf(member);
-        if (command.replaces() != current || command.directory() == current) {
+        if (command.replaces() != current
+                || command.directory() == current
+                || isReplaced(member, new DirectoryId(command.directory(), true))) {
             return this;
         }
         Registration before = byMember.get(member);
