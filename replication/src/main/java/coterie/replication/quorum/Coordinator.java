@@ -493,4 +493,8 @@ public final class Coordinator {
         ReplicaCount requested = count != null ? count : defaultCount;
         return new Failure.InvalidQuorum(replicas, requested.resolve(replicas), memberCount);
     }
+
+    Replica replica() {
+        return replica;
+    }
 }

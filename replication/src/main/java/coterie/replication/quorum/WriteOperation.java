@@ -305,6 +305,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
 
     @Override
     public void onCompleted(UpdateOutcome outcome) {
+        if (self.isPrimary()) {
+            coordinator.replica().onWritten(request.key(), outcome);
+        }
         if (hasEnded()) {
             return;
         }

@@ -428,6 +428,18 @@ class LostDataTest {
         acceptLoss();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void writeOverACorruptRecordStartsItsRecovery(int position) {
+        put(KEY, VALUE, 3, Quorum.Kind.STRICT);
+        cluster.corrupt(nodes.get(position), KEY);
+
+        put(KEY, VALUE, 3, Quorum.Kind.STRICT);
+        cluster.advanceMillis(200);
+
+        assertThat(cluster.readLocal(nodes.get(position), KEY).verified()).isTrue();
+    }
+
     @Test
     void mapDoesNotBeginAgainBeforeItsDamageIsAssessed() {
         cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest.IsWhole));

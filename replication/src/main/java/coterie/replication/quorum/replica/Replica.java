@@ -270,8 +270,19 @@ public final class Replica {
                             public void onCompleted(UpdateOutcome outcome) {
                                 shard.reply(from, toReply.apply(outcome));
                                 patches.onUpdated(slot.key(), outcome);
+                                if (slot instanceof Slot.LocalReplica) {
+                                    onWritten(slot.key(), outcome);
+                                }
                             }
                         });
+    }
+
+    /** A write may be the first to find that the local record is corrupt. */
+    public void onWritten(Key key, UpdateOutcome outcome) {
+        if (outcome instanceof UpdateOutcome.Durable(Change.Store store)
+                && !store.record().verified()) {
+            corruptRecords.recoverRecord(key);
+        }
     }
 
     /** The reply tells the sender how long to pause, so the receiver controls the delivery rate. */
