@@ -143,6 +143,7 @@ public sealed interface RepairReply extends PeerReply {
     record Verified(long id, Epoch epoch, boolean isVerified, List<Key> corruptKeys)
             implements RepairReply {
         private static final int VERIFIED = 1;
+        private static final int HAS_KEYS = 2;
 
         public Verified(long id, Epoch epoch, boolean isVerified) {
             this(id, epoch, isVerified, List.of());
@@ -150,7 +151,7 @@ public sealed interface RepairReply extends PeerReply {
 
         @Override
         public void encode(Output out) {
-            out.u8(isVerified ? VERIFIED : 0);
+            out.u8((isVerified ? VERIFIED : 0) | (corruptKeys.isEmpty() ? 0 : HAS_KEYS));
             if (!corruptKeys.isEmpty()) {
                 out.varint(corruptKeys.size());
                 corruptKeys.forEach(key -> MessageFields.putKey(out, key));
@@ -158,12 +159,12 @@ public sealed interface RepairReply extends PeerReply {
         }
 
         static Verified decode(long id, Epoch epoch, Input in) throws MalformedException {
-            boolean isVerified = (in.u8() & VERIFIED) != 0;
+            int flags = in.u8();
             List<Key> keys = new ArrayList<>();
-            for (int left = in.remaining() == 0 ? 0 : in.count(2); left > 0; left--) {
+            for (int left = (flags & HAS_KEYS) == 0 ? 0 : in.count(2); left > 0; left--) {
                 keys.add(MessageFields.readKey(in));
             }
-            return new Verified(id, epoch, isVerified, keys);
+            return new Verified(id, epoch, (flags & VERIFIED) != 0, keys);
         }
     }
 

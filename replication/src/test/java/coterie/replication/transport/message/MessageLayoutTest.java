@@ -298,7 +298,7 @@ class MessageLayoutTest {
                 new PeerRequest.AcceptLoss(ID, EPOCH, partition, "b"), "1e" + HEADER + "003f0162");
         assertLayout(
                 new RepairReply.Verified(ID, EPOCH, true, List.of(KEY)),
-                "94" + HEADER + "0101" + KEY_BYTES);
+                "94" + HEADER + "0301" + KEY_BYTES);
         assertLayout(new RepairRequest.IsWhole(ID, EPOCH, partition, 2), "1f" + HEADER + "003f02");
         assertLayout(
                 new PeerReply.LossAccepted(ID, EPOCH, 3, true, false, true),
