@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.PartitionId;
+import coterie.storage.PendingRepair;
+import coterie.storage.ShardMap;
 import coterie.storage.core.Engine;
 import coterie.storage.core.Salvage;
 import java.io.BufferedReader;
@@ -262,6 +264,14 @@ final class FileDamageTest {
             sample.scrub(shard);
             assertThat(sample.engine(shard).corruption()).isNull();
             Map<String, Object> results = sample.readAll(shard, true);
+            // A lost hint can belong to any partition, and costs no record.
+            boolean comparesAll =
+                    SampleDirectory.PARTITIONER.all().stream()
+                            .filter(partition ->
+                                    new ShardMap(SampleDirectory.SHARDS).shardOf(partition)
+                                            == shard)
+                            .map(PendingRepair::withUnknownPeer)
+                            .allMatch(sample.engine(shard).pendingRepairs()::containsKey);
             sample.kill();
             int lost = 0;
             Set<String> names = new TreeSet<>(expected.keySet());
@@ -271,7 +281,9 @@ final class FileDamageTest {
                 Object row = results.get(name);
                 if (row == null) {
                     lost++;
-                    assertThat(isReported(name, salvaged)).as("%s is lost silently", name).isTrue();
+                    assertThat(name.startsWith("HINTS") ? comparesAll : isReported(name, salvaged))
+                            .as("%s is lost silently", name)
+                            .isTrue();
                 } else if (!row.equals(expected.get(name))) {
                     lost++;
                     assertThat(row).as(name).isEqualTo(SampleDirectory.CORRUPT);
@@ -292,9 +304,7 @@ final class FileDamageTest {
 
         private static boolean isReported(String row, Salvage.Result salvaged) {
             String[] name = row.split(" ", -1);
-            if (name[0].equals("HINTS")) {
-                return !salvaged.lostRecords().isEmpty();
-            }
+
             PartitionId partition = PartitionId.of(Integer.parseInt(name[1].substring(0, 4), 16));
             return (name[0].equals("RECORDS") ? salvaged.lostRecords() : salvaged.lostVotes())
                     .contains(partition);

@@ -56,7 +56,7 @@ final class SampleDirectory {
     static final String CORRUPT = "corrupt";
 
     private static final int KEYS = 6_000;
-    private static final Partitioner PARTITIONER = LmdbTestStore.PARTITIONER;
+    static final Partitioner PARTITIONER = LmdbTestStore.PARTITIONER;
     private static final NodeId PEER = new NodeId("n2");
 
     private final DataDirectory directory;
