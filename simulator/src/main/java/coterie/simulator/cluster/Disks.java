@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Hint;
 import coterie.storage.PendingRepair;
@@ -53,6 +54,13 @@ final class Disks {
 
     int shardOf(Key key) {
         return new ShardMap(disks.size()).shardOf(partitioner.of(key));
+    }
+
+    List<PartitionId> partitionsOf(int shard) {
+        ShardMap shards = new ShardMap(disks.size());
+        return partitioner.all().stream()
+                .filter(partition -> shards.shardOf(partition) == shard)
+                .toList();
     }
 
     /** Replaces the shard's disk with an empty one. */

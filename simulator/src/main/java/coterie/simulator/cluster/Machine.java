@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.membership.metadata.DirectoryId;
+import coterie.replication.strong.StrongShard;
 import coterie.replication.strong.rollback.RunHistory;
 import coterie.replication.testkit.ClockDrift;
 import coterie.ring.Key;
@@ -9,11 +10,13 @@ import coterie.storage.Hint;
 import coterie.storage.RecordLookup;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.core.Durability;
+import coterie.storage.core.Salvage;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.testkit.SimulatedShard;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.BitSet;
@@ -66,6 +69,9 @@ final class Machine {
     private long minCheckedOrderAtWipe = -1;
     private boolean isRollbackCheckPending;
 
+    /** As a real node does, it scrubs at each start after a salvage, until a pass has ended. */
+    private boolean needsScrub;
+
     /**
      * @param clock the monotonic clock of the machine's processes
      */
@@ -98,6 +104,9 @@ final class Machine {
             SimulatedProcess newProcess = new SimulatedProcess(cluster, this, random.split());
             process = newProcess;
             newProcess.start();
+            if (needsScrub) {
+                newProcess.node().repair().startScrub(() -> {});
+            }
         }
     }
 
@@ -123,6 +132,7 @@ final class Machine {
                 cluster.recordCoverage(CoverageEvent.CRASHED_WITH_HINTS);
             }
             process = null;
+            needsScrub = needsScrub && crashedProcess.node().repair().scrubStatus().passes() == 0;
             crashedProcess.die();
             runHistoryDisk.crash(random);
             if (metadataLogDisk != null) {
@@ -305,6 +315,35 @@ final class Machine {
         cluster.recordCoverage(CoverageEvent.DISK_LOST);
         if (hadHints && disks.hintCount() == 0) {
             cluster.recordCoverage(CoverageEvent.HINTS_LOST_WITH_DISK);
+        }
+    }
+
+    /** Removes a shard's files, but not the node's. The process must not be running. */
+    void loseShardDirectory(int shard) {
+        disks.wipe(shard);
+        disks.disk(shard).setHasRunBefore();
+        minCheckedOrderAtWipe = storedRunHistory().minCheckedOrder();
+    }
+
+    /** Salvages a damaged shard. The process must not be running. */
+    Salvage.Result salvage(int shard) {
+        try {
+            Salvage.Result result =
+                    disks.disk(shard)
+                            .salvage(
+                                    new Salvage.Shard(
+                                            cluster.partitioner(),
+                                            disks.partitionsOf(shard),
+                                            settings(PlantedFault.NONE),
+                                            true,
+                                            StrongShard::expiryOfRegister,
+                                            wallMillis(),
+                                            random));
+            disks.disk(shard).checkRecovered();
+            needsScrub = true;
+            return result;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

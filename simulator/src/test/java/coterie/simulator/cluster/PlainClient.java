@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * {@link PlainOracle} the outcomes.
  */
 final class PlainClient {
-    private static final String BUCKET = PlainDraw.BUCKET;
+
     private static final int KEYS_IN_USE = 10;
     private static final int INITIAL_KEYS = 30;
     private static final int PAGE_KEYS = 20;
@@ -100,10 +100,7 @@ final class PlainClient {
     void writeInitialKeys() {
         for (int i = 0; i < INITIAL_KEYS; i++) {
             Key key = newKey();
-            write(
-                    PlainDraw.pick(random, timeline.cluster.servingProcesses()),
-                    key,
-                    isMap(key) ? Kind.ADD : Kind.PUT);
+            write(anyProcess(), key, isMap(key) ? Kind.ADD : Kind.PUT);
             if (i < KEYS_IN_USE) {
                 keysInUse.add(key);
             }
@@ -115,8 +112,11 @@ final class PlainClient {
     }
 
     private Key newKey() {
-        String type = draw.allowsMaps() && random.nextInt(5) == 0 ? "m" : "k";
-        return Key.of(BUCKET, (type + random.nextInt(10) + "-" + nameCount++).getBytes(UTF_8));
+        boolean isBystander = draw.hasBystander() && random.nextInt(4) == 0;
+        String type = (isBystander || draw.allowsMaps()) && random.nextInt(5) == 0 ? "m" : "k";
+        return Key.of(
+                isBystander ? PlainDraw.BYSTANDER : PlainDraw.BUCKET,
+                (type + random.nextInt(10) + "-" + nameCount++).getBytes(UTF_8));
     }
 
     void step() {
@@ -156,8 +156,8 @@ final class PlainClient {
             }
             case 10, 11 -> {
                 switch (random.nextInt(4)) {
-                    case 0 -> deletePrefix(process, Arrays.copyOf(key.bytes(), 2));
-                    case 1 -> list(process);
+                    case 0 -> deletePrefix(process, key.bucket(), Arrays.copyOf(key.bytes(), 2));
+                    case 1 -> list(process, key.bucket());
                     default -> readRange(process, key);
                 }
             }
@@ -184,7 +184,8 @@ final class PlainClient {
         // The HTTP layer, which is not simulated, turns the bucket's time to live into an expiry.
         long ttlMillis =
                 switch (kind) {
-                    case PUT, OVERWRITE -> process.node().metadata().bucket(BUCKET).ttlMillis();
+                    case PUT, OVERWRITE ->
+                            process.node().metadata().bucket(key.bucket()).ttlMillis();
                     case TOUCH -> random.nextLong(PlainDraw.DAY_MILLIS, 2 * PlainDraw.DAY_MILLIS);
                     case DELETE, ADD, REMOVE -> 0;
                 };
@@ -237,6 +238,7 @@ final class PlainClient {
                         null);
         return send(
                 process,
+                intent.key().bucket(),
                 null,
                 (store, listener) -> {
                     if (intent.kind() == Kind.DELETE
@@ -283,6 +285,7 @@ final class PlainClient {
         Intent intent = drawIntent(process, key, kind);
         Response response = sendWrite(process, intent).get();
         recordWrite(intent, response, false);
+        checkClaimedLoss(key, response);
         // A fallback cannot coordinate the update of a map.
         if ((kind != Kind.ADD && kind != Kind.REMOVE) || response.request.hasVerifiedPrimary(key)) {
             oracle.checkAvailable(
@@ -336,9 +339,23 @@ final class PlainClient {
             Quorum.@Nullable Kind kind) {
         GetRequest get = new GetRequest(key, null, null, r, kind, TIMEOUT_NANOS);
         Response response =
-                send(process, kind, (store, listener) -> store.get(get, listener::accept)).get();
+                send(
+                                process,
+                                key.bucket(),
+                                kind,
+                                (store, listener) -> store.get(get, listener::accept))
+                        .get();
         log(key, kind == null ? "GET" : kind + " GET", response);
+        checkClaimedLoss(key, response);
         return response;
+    }
+
+    private void checkClaimedLoss(Key key, Response response) {
+        oracle.checkClaimedLoss(
+                response.request,
+                response.outcome,
+                List.of(key),
+                List.of(oracle.losses.partitionOf(key)));
     }
 
     private void read(SimulatedProcess process, Key key) {
@@ -369,11 +386,33 @@ final class PlainClient {
                 !read.receipt().replicas().stream().allMatch(Target::isPrimary));
     }
 
+    /** Looks at every key in every way, while the losses are reported but not accepted. */
+    void readBeforeAcceptance() {
+        for (Key key : oracle.keys()) {
+            read(anyProcess(), key);
+            readAllReplicas(anyProcess(), key);
+            if (oracle.awaitsReport(key)) {
+                Object outcome = get(anyProcess(), key, ReplicaCount.Symbolic.ALL, null).outcome;
+                oracle.checkRestored(
+                        key,
+                        outcome instanceof ReadOutcome.Read read ? read.siblings() : Siblings.NONE);
+            }
+            if (oracle.losses.mustBeReported(key)) {
+                readRange(anyProcess(), key);
+            }
+        }
+        list(anyProcess(), PlainDraw.BUCKET);
+        list(anyProcess(), PlainDraw.BYSTANDER);
+    }
+
+    private SimulatedProcess anyProcess() {
+        return PlainDraw.pick(random, timeline.cluster.servingProcesses());
+    }
+
     /** Reads at the bucket's r first, because a read of all replicas repairs them. */
     void readAfterHealing(Key key) {
         for (ReplicaCount r : Arrays.asList(null, ReplicaCount.Symbolic.ALL)) {
-            Response response =
-                    get(PlainDraw.pick(random, timeline.cluster.servingProcesses()), key, r, null);
+            Response response = get(anyProcess(), key, r, null);
             if (!(response.outcome instanceof ReadOutcome.Read read)) {
                 throw new Violated(Check.HEALED, key, "got " + response.outcome);
             }
@@ -382,18 +421,30 @@ final class PlainClient {
     }
 
     private void readRange(SimulatedProcess process, Key sample) {
+        String bucket = sample.bucket();
         Partitioner partitioner = timeline.cluster.partitioner();
         KeyRange keys =
-                new KeyRange(BUCKET, partitioner.of(sample), new byte[0], null, null, false);
+                new KeyRange(bucket, partitioner.of(sample), new byte[0], null, null, false);
         RangeRequest range =
                 new RangeRequest(keys, PAGE_KEYS, RangeRequest.MAX_BYTES, null, TIMEOUT_NANOS);
         Response response =
-                send(process, null, (store, listener) -> store.range(range, listener::accept))
+                send(
+                                process,
+                                bucket,
+                                null,
+                                (store, listener) -> store.range(range, listener::accept))
                         .get();
+        oracle.checkClaimedLoss(
+                response.request,
+                response.outcome,
+                keysOfPage(bucket, keys.prefix(), null, null).stream()
+                        .filter(key -> partitioner.of(key).equals(keys.partition()))
+                        .toList(),
+                List.of(keys.partition()));
         if (response.outcome instanceof RangeOutcome.Page page && !page.coverage().isPartial()) {
             Map<Key, ReadOutcome.Read> reads = new TreeMap<>();
             page.entries().forEach(entry -> reads.put(entry.key(), entry.ordinaryValue()));
-            for (Key key : keysOfPage(keys.prefix(), null, page.next())) {
+            for (Key key : keysOfPage(bucket, keys.prefix(), null, page.next())) {
                 if (partitioner.of(key).equals(keys.partition())) {
                     ReadOutcome.Read read = reads.get(key);
                     log(
@@ -410,8 +461,10 @@ final class PlainClient {
         }
     }
 
-    private List<Key> keysOfPage(byte[] prefix, byte @Nullable [] after, byte @Nullable [] last) {
+    private List<Key> keysOfPage(
+            String bucket, byte[] prefix, byte @Nullable [] after, byte @Nullable [] last) {
         return oracle.keys().stream()
+                .filter(key -> key.bucket().equals(bucket))
                 .filter(key -> Arrays.equals(Arrays.copyOf(key.bytes(), prefix.length), prefix))
                 .filter(key -> after == null || Arrays.compare(key.bytes(), after) > 0)
                 .filter(key -> last == null || Arrays.compare(key.bytes(), last) <= 0)
@@ -427,19 +480,28 @@ final class PlainClient {
         return page.keys().stream().anyMatch(name -> Arrays.equals(name, key.bytes()));
     }
 
-    private void list(SimulatedProcess process) {
+    private void list(SimulatedProcess process, String bucket) {
         ReplicaCount r = fault == Fault.LISTS_ONE_REPLICA ? ReplicaCount.Symbolic.ONE : null;
         byte[] after = null;
         do {
             ListRequest list =
-                    new ListRequest(BUCKET, new byte[0], after, PAGE_KEYS, r, null, TIMEOUT_NANOS);
+                    new ListRequest(bucket, new byte[0], after, PAGE_KEYS, r, null, TIMEOUT_NANOS);
             Response response =
-                    send(process, null, (store, listener) -> store.list(list, listener::accept))
+                    send(
+                                    process,
+                                    bucket,
+                                    null,
+                                    (store, listener) -> store.list(list, listener::accept))
                             .get();
+            oracle.checkClaimedLoss(
+                    response.request,
+                    response.outcome,
+                    List.of(),
+                    timeline.cluster.partitioner().all());
             if (!(response.outcome instanceof ListOutcome.Listed page) || page.isPartial()) {
                 return;
             }
-            for (Key key : keysOfPage(list.prefix(), after, page.next())) {
+            for (Key key : keysOfPage(bucket, list.prefix(), after, page.next())) {
                 checkListed(key, response.request, contains(page, key));
             }
             after = page.next();
@@ -447,7 +509,7 @@ final class PlainClient {
     }
 
     /** A key that a prefix delete skips must be absent. */
-    private void deletePrefix(SimulatedProcess process, byte[] prefix) {
+    private void deletePrefix(SimulatedProcess process, String bucket, byte[] prefix) {
         ReplicaCount r =
                 fault == Fault.PREFIX_DELETE_READS_ONE_REPLICA ? ReplicaCount.Symbolic.ONE : null;
         RecordingStore store = new RecordingStore(process.node().ordinaryKeys(), new TreeMap<>());
@@ -455,19 +517,21 @@ final class PlainClient {
         do {
             ListRequest list =
                     new ListRequest(
-                            BUCKET, prefix, after, DELETE_PAGE_KEYS, r, null, TIMEOUT_NANOS);
+                            bucket, prefix, after, DELETE_PAGE_KEYS, r, null, TIMEOUT_NANOS);
             PrefixDelete delete =
                     new PrefixDelete.Ordinary(store, process.node(), timeline::now, list, null);
             Response listing =
-                    send(process, null, (_, listener) -> delete.list(listener::accept)).get();
+                    send(process, bucket, null, (_, listener) -> delete.list(listener::accept))
+                            .get();
             if (!(listing.outcome instanceof ListOutcome.Listed page)) {
                 return;
             }
-            for (Key key : keysOfPage(prefix, after, page.next())) {
+            for (Key key : keysOfPage(bucket, prefix, after, page.next())) {
                 Response response =
                         contains(page, key)
                                 ? send(
                                                 process,
+                                                bucket,
                                                 null,
                                                 (_, listener) ->
                                                         delete.delete(
@@ -540,6 +604,7 @@ final class PlainClient {
     /** Starts a request. The supplier waits for its response. */
     private Supplier<Response> send(
             SimulatedProcess process,
+            String bucket,
             Quorum.@Nullable Kind kind,
             BiConsumer<KeyValueStore, Consumer<Object>> request) {
         long startNanos = timeline.now();
@@ -563,7 +628,7 @@ final class PlainClient {
                             && !PlainTimeline.hasSameRingAndBucket(known, timeline.metadata());
             return new Response(
                     new PlainRequest(
-                            process.self(), startNanos, states, verified, isOutdated, kind),
+                            process.self(), bucket, startNanos, states, verified, isOutdated, kind),
                     outcomes.isEmpty() ? NO_RESPONSE : outcomes.getFirst());
         };
     }

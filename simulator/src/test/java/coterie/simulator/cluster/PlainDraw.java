@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * What one seed of the {@link PlainWorkload} chooses before it starts.
  *
+ * @param bystanderN the n of a second bucket, which runs with damage use and never change
  * @param lowersW whether some writes name W = 1
  * @param addsKeys whether the client keeps creating keys, whose repair also repairs older ones
  * @param scans whether it sends requests for many keys, which repair them too
@@ -29,11 +31,13 @@ import java.util.stream.IntStream;
 record PlainDraw(
         Scenario scenario,
         BucketProperties bucket,
+        int bystanderN,
         Set<Action> actions,
         boolean lowersW,
         boolean addsKeys,
         boolean scans) {
     static final String BUCKET = "plain";
+    static final String BYSTANDER = "bystander";
     static final long DAY_MILLIS = 86_400_000;
 
     private static final int MAX_NODES = 6;
@@ -47,11 +51,22 @@ record PlainDraw(
         Set<Action> actions = EnumSet.allOf(Action.class);
         actions.removeIf(action -> random.nextInt(100) >= action.percentOfSeeds);
 
-        return new PlainDraw(
-                scenario(seed, actions, random),
+        Scenario scenario = scenario(seed, actions, random);
+        // Older versions do not track which replicas hold the keys of an earlier n.
+        if (scenario.churn().versions().initial() != ClusterVersion.LATEST) {
+            actions.removeIf(Action::isDamage);
+        }
+        if (actions.stream().noneMatch(Action::isDamage)) {
+            actions.remove(Action.ACCEPT_LOSS);
+        }
+        BucketProperties bucket =
                 random.nextInt(6) == 0
                         ? BucketProperties.DEFAULT
-                        : properties(drawN(random), random),
+                        : properties(drawN(random), random);
+        return new PlainDraw(
+                scenario,
+                bucket,
+                pick(random, Stream.of(1, 2, 3).filter(n -> n != bucket.n()).toList()),
                 actions,
                 random.nextInt(5) == 0,
                 random.nextBoolean(),
@@ -151,6 +166,10 @@ record PlainDraw(
                 && scenario.repairConfig().repair().intervalMillis() < DAY_MILLIS;
     }
 
+    boolean hasBystander() {
+        return actions.stream().anyMatch(Action::isDamage);
+    }
+
     /** A bucket with last-write-wins rejects maps. */
     boolean allowsMaps() {
         return bucket.conflict() == Conflict.SIBLINGS && !actions.contains(Action.CHANGE_CONFLICT);
@@ -172,7 +191,8 @@ record PlainDraw(
     public String toString() {
         return "%s%n%s%nzones %s, shards %s, %s partitions, lease %s ms, %s%n%s%n%s"
                 .formatted(
-                        describe(bucket),
+                        describe(bucket)
+                                + (hasBystander() ? "; bystander with n " + bystanderN : ""),
                         actions,
                         scenario.ring().members().stream().map(Member::zone).toList(),
                         scenario.shards(),

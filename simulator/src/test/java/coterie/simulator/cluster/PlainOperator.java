@@ -2,6 +2,9 @@ package coterie.simulator.cluster;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Name;
+import coterie.replication.api.Losses;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
@@ -33,7 +36,11 @@ final class PlainOperator {
         CHANGE_W(30, operator -> operator.change(Name.W)),
         CHANGE_QUORUM(15, operator -> operator.change(Name.QUORUM)),
         CHANGE_CONFLICT(15, operator -> operator.change(Name.CONFLICT)),
-        CHANGE_TTL(10, operator -> operator.change(Name.TTL));
+        CHANGE_TTL(10, operator -> operator.change(Name.TTL)),
+        CORRUPT_RECORD(20, operator -> operator.damage(PlainDamage.Kind.CORRUPT_RECORD)),
+        SALVAGE(20, operator -> operator.damage(PlainDamage.Kind.SALVAGE)),
+        LOSE_SHARD(10, operator -> operator.damage(PlainDamage.Kind.MISSING_SHARD)),
+        ACCEPT_LOSS(30, PlainOperator::acceptReportedLosses);
 
         final int percentOfSeeds;
         private final Consumer<PlainOperator> task;
@@ -42,11 +49,16 @@ final class PlainOperator {
             this.percentOfSeeds = percentOfSeeds;
             this.task = task;
         }
+
+        boolean isDamage() {
+            return this == CORRUPT_RECORD || this == SALVAGE || this == LOSE_SHARD;
+        }
     }
 
     private final PlainDraw draw;
     private final PlainTimeline timeline;
     private final SimulatedCluster cluster;
+    private final PlainOracle oracle;
     private final SplittableRandom random;
     private final SimulatedOperator ringOperator;
     private final List<Action> actions;
@@ -56,10 +68,12 @@ final class PlainOperator {
     PlainOperator(
             PlainDraw draw,
             PlainTimeline timeline,
+            PlainOracle oracle,
             SplittableRandom random,
             PlainClient.Fault fault) {
         this.fault = fault;
         this.draw = draw;
+        this.oracle = oracle;
         this.timeline = timeline;
         this.cluster = timeline.cluster;
         this.random = random;
@@ -69,12 +83,21 @@ final class PlainOperator {
 
     /** Returns whether every node has the drawn properties. */
     boolean configureBucket() {
-        return draw.bucket().equals(BucketProperties.DEFAULT) || set(draw.bucket());
+        BucketProperties bystander =
+                new BucketProperties(
+                        draw.bystanderN(),
+                        ReplicaCount.Symbolic.QUORUM,
+                        ReplicaCount.Symbolic.QUORUM,
+                        Quorum.Kind.SLOPPY,
+                        BucketProperties.DEFAULT.conflict());
+        return (!draw.hasBystander() || set(PlainDraw.BYSTANDER, bystander))
+                && (draw.bucket().equals(BucketProperties.DEFAULT)
+                        || set(PlainDraw.BUCKET, draw.bucket()));
     }
 
-    private boolean set(BucketProperties properties) {
+    private boolean set(String bucket, BucketProperties properties) {
         List<Boolean> results = new ArrayList<>();
-        send(new Command.SetBucket(PlainDraw.BUCKET, properties), results::add);
+        send(new Command.SetBucket(bucket, properties), results::add);
         return timeline.await(2 * TIMEOUT_MILLIS, () -> !results.isEmpty()) && results.getFirst();
     }
 
@@ -128,6 +151,7 @@ final class PlainOperator {
                 && membership.states().keySet().stream()
                         .anyMatch(node -> cluster.machine(node).isDeclaredDead())) {
             set(
+                    PlainDraw.BUCKET,
                     timeline.bucket()
                             .patched(EnumSet.of(Name.N, Name.R, Name.W), BucketProperties.DEFAULT));
         }
@@ -192,6 +216,41 @@ final class PlainOperator {
         Machine wiped = new DiskWipes(cluster, random).wipeRandomMachine();
         if (wiped != null) {
             startLater(wiped);
+        }
+    }
+
+    private void damage(PlainDamage.Kind kind) {
+        new PlainDamage(timeline, oracle, random).inject(kind, this::startLater);
+    }
+
+    void scrub() {
+        timeline.record("scrub");
+        cluster.servingProcesses().forEach(process -> process.node().repair().startScrub(() -> {}));
+    }
+
+    /** No strong key is written, but their lost partitions block ring changes all the same. */
+    void acceptLostVotes() {
+        cluster.servingProcesses().stream()
+                .map(SimulatedProcess::node)
+                .filter(node -> node.strongKeys().strongStatus().lostPartitions() > 0)
+                .findFirst()
+                .ifPresent(node ->
+                        node.propose(
+                                new Command.AcceptLoss(node.topology().epoch()),
+                                TIMEOUT_MILLIS * Scenario.MILLIS,
+                                _ -> {}));
+    }
+
+    void acceptReportedLosses() {
+        Losses reported = oracle.losses.reported();
+        if (reported.count() > 0) {
+            timeline.record("accept the loss of " + reported.describe());
+            long timeoutNanos = TIMEOUT_MILLIS * Scenario.MILLIS;
+            oracle.losses.onAcceptance(timeoutNanos);
+            PlainDraw.pick(random, cluster.servingProcesses())
+                    .node()
+                    .repair()
+                    .acceptLosses(timeoutNanos, _ -> {});
         }
     }
 

@@ -4,12 +4,14 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Lag;
+import coterie.replication.api.Losses;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.simulator.cluster.PlainRequest.Setting;
 import coterie.simulator.cluster.PlainWrite.Intent;
@@ -23,11 +25,14 @@ import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +54,15 @@ final class PlainOracle {
         /** A request succeeds if enough nodes have been healthy for long enough. */
         AVAILABLE,
         /** After healing, all changes end, the cluster is safe, and any read is current. */
-        HEALED
+        HEALED,
+        /** A key whose last copy was destroyed is reported, and does not read as absent. */
+        NO_SILENT_LOSS,
+        /** No report or response claims the loss of what an undamaged replica has. */
+        NO_FALSE_LOSS;
+
+        boolean needsDamage() {
+            return this == NO_SILENT_LOSS || this == NO_FALSE_LOSS;
+        }
     }
 
     /** Ends a run at its first violation. */
@@ -64,18 +77,26 @@ final class PlainOracle {
         }
     }
 
+    final PlainLosses losses;
+
     private final PlainTimeline timeline;
     private final SimulatedCluster cluster;
     private final Map<Key, PlainKey> keys = new TreeMap<>();
     private final Map<Check, Integer> checkCounts = new EnumMap<>(Check.class);
+    private @Nullable Key lastWrittenKey;
 
     PlainOracle(PlainTimeline timeline) {
         this.timeline = timeline;
         this.cluster = timeline.cluster;
+        this.losses = new PlainLosses(timeline);
     }
 
     List<Key> keys() {
         return List.copyOf(keys.keySet());
+    }
+
+    Key lastWrittenKey() {
+        return Objects.requireNonNull(lastWrittenKey);
     }
 
     /** Counts only the checks that had to see their key's last write. */
@@ -103,9 +124,14 @@ final class PlainOracle {
             PlainRequest request,
             @Nullable QuorumReceipt receipt,
             boolean isPartial) {
+        lastWrittenKey = intent.key();
+        switch (intent.kind()) {
+            case PUT, OVERWRITE, DELETE -> losses.onReplaced(intent.key());
+            case TOUCH, ADD, REMOVE -> {}
+        }
         model(intent.key(), request)
                 .add(
-                        new PlainWrite(timeline, intent, request, receipt),
+                        new PlainWrite(timeline, losses, intent, request, receipt),
                         receipt != null
                                 && !isPartial
                                 && !request.isSloppyAndOutdated()
@@ -143,15 +169,23 @@ final class PlainOracle {
                                 || request.isOutdated()
                                 || write.hasLostCopy()
                                 || (isChanging && write.mayBeOutOfReach(request));
-        Predicate<PlainWrite> seen =
+        Predicate<PlainWrite> overlaps =
                 write ->
-                        write.isBinding()
-                                && !request.hasMissedLowerW()
-                                && !(isSloppy && maySkip.test(write))
+                        !request.hasMissedLowerW()
                                 && settings.stream()
                                         .allMatch(read ->
                                                 write.settings.stream()
                                                         .allMatch(read::readsOverlap));
+        // A sloppy read need not wait for a damaged replica, or until a loss is recognised.
+        if (found.isAbsent()
+                && (!isSloppy || (!usedFallback && isSteady(request) && losses.isReported(key)))) {
+            checkNotDestroyed(key, overlaps);
+        }
+        Predicate<PlainWrite> seen =
+                write ->
+                        write.isBinding()
+                                && overlaps.test(write)
+                                && !(isSloppy && maySkip.test(write));
         require(
                 isSloppy ? Check.SLOPPY_READ : Check.STRICT_READ,
                 key,
@@ -170,6 +204,11 @@ final class PlainOracle {
 
     void checkListed(Key key, PlainRequest request, boolean isListed) {
         PlainKey model = model(key, request);
+        if (!isListed) {
+            checkNotDestroyed(key, _ -> !request.isOutdated());
+        } else if (mayBeLost(key)) {
+            return; // a lost record is listed, even if it was a tombstone
+        }
         Predicate<PlainWrite> seen = write -> !request.isOutdated() && write.isBinding();
         require(
                 Check.LISTING,
@@ -180,14 +219,141 @@ final class PlainOracle {
                         : model.checkAbsent(seen, timeline.wallMillis()));
     }
 
+    private boolean isSteady(PlainRequest request) {
+        return cluster.nodes().stream()
+                .allMatch(node ->
+                        cluster.machine(node).process() != null
+                                && timeline.isCalm(node, request.startNanos()));
+    }
+
+    private void checkNotDestroyed(Key key, Predicate<PlainWrite> overlaps) {
+        if (losses.mustBeReported(key)) {
+            Predicate<PlainWrite> seen = overlaps.and(PlainWrite::isBindingUnlessDestroyed);
+            require(
+                    Check.NO_SILENT_LOSS,
+                    key,
+                    seen,
+                    model(key).checkAbsent(seen, timeline.wallMillis()));
+        }
+    }
+
+    private boolean mustExist(Key key, Predicate<PlainWrite> seen) {
+        return model(key).checkAbsent(seen, timeline.wallMillis()).isPresent();
+    }
+
+    boolean awaitsReport(Key key) {
+        return losses.mustBeReported(key)
+                && !losses.isReported(key)
+                && mustExist(key, PlainWrite::isBindingUnlessDestroyed);
+    }
+
+    /** A destroyed key needs no report if a message in flight has restored it. */
+    void checkRestored(Key key, Siblings found) {
+        Predicate<PlainWrite> seen = PlainWrite::isBindingUnlessDestroyed;
+        require(
+                Check.NO_SILENT_LOSS,
+                key,
+                seen,
+                model(key)
+                        .checkValues(values(found), seen, timeline.wallMillis())
+                        .map(problem -> "is not reported, but " + problem));
+    }
+
+    /** Whether a copy was damaged, and no value from before is known to have survived. */
+    private boolean mayBeLost(Key key) {
+        return losses.firstHitNanos(key).stream()
+                .anyMatch(nanos ->
+                        !mustExist(key, write -> write.endNanos < nanos && write.isBinding()));
+    }
+
+    private boolean mayBeLost(String bucket, PartitionId partition) {
+        return losses.mayBeLost(bucket, partition, List.of())
+                || (losses.hasDamage()
+                        && losses.mayBeLost(
+                                bucket,
+                                partition,
+                                keys.keySet().stream()
+                                        .filter(key ->
+                                                key.bucket().equals(bucket)
+                                                        && losses.partitionOf(key)
+                                                                .equals(partition))
+                                        .filter(this::mayBeLost)
+                                        .toList()));
+    }
+
+    /** Checks a response that depends on these keys, and on unknown keys of these partitions. */
+    void checkClaimedLoss(
+            PlainRequest request, Object outcome, List<Key> known, List<PartitionId> partitions) {
+        if (outcome instanceof Failure.QuorumNotMet failure && failure.hasLostData()) {
+            if (known.stream().anyMatch(losses::mustBeReported)) {
+                checkCounts.merge(Check.NO_SILENT_LOSS, 1, Integer::sum);
+            }
+            requireTrueLoss(
+                    known.stream()
+                                    .anyMatch(key ->
+                                            mayBeLost(key) || lacksIntactReplica(key, failure))
+                            || partitions.stream()
+                                    .anyMatch(partition ->
+                                            mayBeLost(request.bucketName(), partition)),
+                    known.size() == 1 ? known.getFirst() : null,
+                    "%s in %s got %s".formatted(request.bucketName(), partitions, outcome));
+        }
+    }
+
+    /** A replica's state is about its own copy, if another replica has not responded. */
+    private boolean lacksIntactReplica(Key key, Failure.QuorumNotMet failure) {
+        Map<Boolean, List<Failure.ReplicaReport>> byLoss =
+                failure.replicas().stream()
+                        .collect(
+                                Collectors.partitioningBy(report ->
+                                        report.state() == Failure.ReplicaState.DATA_LOST));
+        return byLoss.get(true).stream()
+                        .allMatch(report -> losses.isHitSince(report.replica().node(), key, 0))
+                && byLoss.get(false).stream()
+                        .anyMatch(report ->
+                                report.state() != Failure.ReplicaState.OK
+                                        || !report.replica().isPrimary());
+    }
+
+    void checkReportedLosses() {
+        Losses reported = losses.reported();
+        for (Key key : keys.keySet()) {
+            if (reported.keyCount() > 0 && reported.keys().contains(key.toString())) {
+                requireTrueLoss(mayBeLost(key), key, "is reported as lost");
+            }
+        }
+        for (int partition : reported.partitions()) {
+            // A node cannot know that no bucket with the default properties had keys there.
+            requireTrueLoss(
+                    Stream.of(PlainDraw.BUCKET, PlainDraw.BYSTANDER, "unconfigured")
+                            .anyMatch(bucket -> mayBeLost(bucket, PartitionId.of(partition))),
+                    null,
+                    "partition %s on %s is reported as lost"
+                            .formatted(
+                                    partition,
+                                    cluster.ring().replicas(PartitionId.of(partition)).nodes()));
+        }
+    }
+
+    private void requireTrueLoss(boolean mayBeTrue, @Nullable Key key, String claim) {
+        if (!mayBeTrue) {
+            throw new Violated(Check.NO_FALSE_LOSS, key, claim);
+        }
+        checkCounts.merge(Check.NO_FALSE_LOSS, 1, Integer::sum);
+    }
+
     /** Checks what a read of the remaining replicas would return after the loss of each one. */
     void checkSafe(long askedAtNanos) {
         Predicate<PlainWrite> isOld =
                 write -> write.endNanos < askedAtNanos - Lag.IN_FLIGHT_MILLIS * Scenario.MILLIS;
         Predicate<PlainWrite> seen = isOld.and(PlainWrite::isBinding);
-        BucketProperties bucket = timeline.bucket();
+        losses.onSafe(askedAtNanos);
         long nowMillis = timeline.wallMillis();
         keys.forEach((key, model) -> {
+            if (losses.hasLatentDamage(key)) {
+                return;
+            }
+            BucketProperties bucket = timeline.bucketOf(key);
             model.writes.stream().filter(isOld).forEach(PlainWrite::onSafe);
             if (Setting.of(bucket, cluster.ring()).n() == 1) {
                 return;
@@ -228,10 +394,14 @@ final class PlainOracle {
                         .allMatch(node -> timeline.isCalm(node, request.startNanos()))) {
             return;
         }
+        if (mayBeLost(key) || mayBeLost(key.bucket(), losses.partitionOf(key))) {
+            return;
+        }
         List<NodeId> healthy =
                 cluster.servingProcesses().stream()
                         .map(SimulatedProcess::self)
                         .filter(request.verifiedNodes()::contains)
+                        .filter(node -> !losses.isHitSince(node, key, 0))
                         .filter(timeline.metadata().membership().states().keySet()::contains)
                         .toList();
         if (healthy.contains(request.node())
@@ -258,7 +428,7 @@ final class PlainOracle {
             ClusterMetadata state,
             ToIntFunction<Setting> needed,
             List<NodeId> healthy) {
-        BucketProperties bucket = state.bucket(PlainDraw.BUCKET);
+        BucketProperties bucket = state.bucket(key.bucket());
         boolean isSloppy = request.kind() == null && bucket.kind() == Quorum.Kind.SLOPPY;
         if (!isSloppy
                 && !cluster.hasMajorityWithout(
@@ -294,7 +464,7 @@ final class PlainOracle {
                 new ArrayList<>(PlainTimeline.primaries(ring, key, ring.nonStandbyCount()));
         for (Ring active : PlainTimeline.rings(state)) {
             fallbacks.removeAll(
-                    PlainTimeline.primaries(active, key, state.bucket(PlainDraw.BUCKET).n()));
+                    PlainTimeline.primaries(active, key, state.bucket(key.bucket()).n()));
         }
         return fallbacks;
     }

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 record PlainRequest(
         NodeId node,
+        String bucketName,
         long startNanos,
         List<ClusterMetadata> states,
         List<NodeId> verifiedNodes,
@@ -40,14 +41,14 @@ record PlainRequest(
     }
 
     Stream<BucketProperties> buckets() {
-        return states.stream().map(state -> state.bucket(PlainDraw.BUCKET));
+        return states.stream().map(state -> state.bucket(bucketName));
     }
 
     List<Setting> settings() {
         return states.stream()
                 .flatMap(state ->
                         PlainTimeline.rings(state).stream()
-                                .map(ring -> Setting.of(state.bucket(PlainDraw.BUCKET), ring)))
+                                .map(ring -> Setting.of(state.bucket(bucketName), ring)))
                 .distinct()
                 .toList();
     }
@@ -58,7 +59,7 @@ record PlainRequest(
                         PlainTimeline.primaries(
                                         PlainTimeline.rings(state).getFirst(),
                                         key,
-                                        state.bucket(PlainDraw.BUCKET).n())
+                                        state.bucket(bucketName).n())
                                 .stream()
                                 .anyMatch(verifiedNodes::contains));
     }
@@ -73,7 +74,7 @@ record PlainRequest(
 
     /** Whether the node is outdated, and its reads are too small for a w that was set since. */
     boolean hasMissedLowerW() {
-        BucketProperties known = states.getFirst().bucket(PlainDraw.BUCKET);
+        BucketProperties known = states.getFirst().bucket(bucketName);
         return isOutdated
                 && buckets()
                         .anyMatch(bucket ->

@@ -26,10 +26,21 @@ class PlainSimulationTest {
     private static final String REPLAY =
             "mvn test -Plong -pl simulator -am -Dtest='PlainSimulationTest#*ManySeeds' -Dseeds=";
 
+    /** {@code -Dactions=REGEX} skips the seeds that draw no such action. */
+    private static boolean isSelected(long seed) {
+        String pattern = System.getProperty("actions");
+        return pattern == null
+                || PlainDraw.of(seed).actions().stream()
+                        .anyMatch(action -> action.name().matches(pattern));
+    }
+
     private static void run(Seeds seeds) {
         List<Long> failed = new ArrayList<>();
         Map<Check, Integer> counts = new EnumMap<>(Check.class);
         for (long seed : seeds) {
+            if (!isSelected(seed)) {
+                continue;
+            }
             PlainWorkload workload = new PlainWorkload(seed, Fault.NONE);
             Optional<String> problem = workload.run();
             if (seeds.count() == 1) {
@@ -50,9 +61,13 @@ class PlainSimulationTest {
                 .isEmpty();
         if (seeds.isStandard()) {
             for (Check check : Check.values()) {
+                if (check.needsDamage() && seeds.equals(FIRST_SEEDS)) {
+                    continue;
+                }
                 assertThat((long) counts.getOrDefault(check, 0))
                         .as("%s in %s", check, counts)
-                        .isGreaterThan(MIN_CHECKS_PER_SEED * seeds.count());
+                        .isGreaterThan(
+                                (check.needsDamage() ? 1 : MIN_CHECKS_PER_SEED) * seeds.count());
             }
         }
     }

@@ -82,6 +82,10 @@ final class PlainTimeline {
         return metadata().bucket(PlainDraw.BUCKET);
     }
 
+    BucketProperties bucketOf(Key key) {
+        return metadata().bucket(key.bucket());
+    }
+
     /** The metadata at that time, and each later change of the ring, the bucket or the version. */
     List<ClusterMetadata> statesSince(long nanos) {
         int first = states.size() - 1;
@@ -140,7 +144,7 @@ final class PlainTimeline {
             ClusterMetadata last = states.getLast().metadata;
             if (last.version() != metadata().version()
                     || !last.membership().epoch().equals(metadata().membership().epoch())
-                    || !last.bucket(PlainDraw.BUCKET).equals(bucket())) {
+                    || !last.buckets().equals(metadata().buckets())) {
                 states.add(new State(now(), metadata()));
                 PendingRingChange change = metadata().membership().pendingChange();
                 record(

@@ -54,8 +54,9 @@ final class PlainWorkload {
         random = new SplittableRandom(seed);
         timeline = new PlainTimeline(draw.scenario(), random.split());
         cluster = timeline.cluster;
-        operator = new PlainOperator(draw, timeline, random.split(), fault);
         oracle = new PlainOracle(timeline);
+        operator = new PlainOperator(draw, timeline, oracle, random.split(), fault);
+
         client = new PlainClient(draw, timeline, oracle, random.split(), fault);
     }
 
@@ -98,6 +99,9 @@ final class PlainWorkload {
         }
         operator.heal();
         timeline.advance(Lag.IN_FLIGHT_MILLIS);
+        if (oracle.losses.hasDamage()) {
+            findLosses();
+        }
         settle(
                 "a ring change does not end",
                 () -> {
@@ -121,6 +125,13 @@ final class PlainWorkload {
         oracle.keys().forEach(client::readAfterHealing);
     }
 
+    private void findLosses() {
+        timeline.advance(PlainTimeline.CALM_MILLIS);
+        operator.scrub();
+        boolean _ = poll(() -> oracle.keys().stream().noneMatch(oracle::awaitsReport));
+        client.readBeforeAcceptance();
+    }
+
     private void sendRequests() {
         long endNanos = timeline.now() + DURATION_MILLIS * Scenario.MILLIS;
         long nextStatusNanos = 0;
@@ -129,6 +140,7 @@ final class PlainWorkload {
             int eventCount = timeline.eventCount();
             BooleanSupplier hasNewEvent = () -> timeline.eventCount() != eventCount;
             client.step();
+            oracle.checkReportedLosses();
             if (timeline.now() >= nextStatusNanos) {
                 // The first safe verdict is the most likely to be wrong.
                 long intervalMillis = (checkSafety() ? 3 : 1) * STATUS_INTERVAL_MILLIS;
@@ -144,13 +156,29 @@ final class PlainWorkload {
     }
 
     private void settle(String problem, BooleanSupplier condition) {
+        if (!poll(
+                () -> {
+                    if (oracle.losses.hasDamage()) {
+                        operator.acceptReportedLosses();
+                        operator.acceptLostVotes();
+                    }
+                    return condition.getAsBoolean();
+                })) {
+            throw new Violated(Check.HEALED, null, problem + ": " + findings);
+        }
+    }
+
+    /** Returns whether the condition became true in time. */
+    private boolean poll(BooleanSupplier condition) {
         long deadline = timeline.now() + SETTLING_LIMIT_MILLIS * Scenario.MILLIS;
         do {
             if (timeline.now() > deadline) {
-                throw new Violated(Check.HEALED, null, problem + ": " + findings);
+                return false;
             }
             timeline.advance(STATUS_INTERVAL_MILLIS);
+            oracle.checkReportedLosses();
         } while (!condition.getAsBoolean());
+        return true;
     }
 
     /**
@@ -226,7 +254,11 @@ final class PlainWorkload {
         lines.addFirst(draw.toString());
         if (violatedKey != null) {
             lines.add(
-                    "copies at " + timeline.now() / Scenario.MILLIS + " ms, in preference order:");
+                    "copies at "
+                            + timeline.now() / Scenario.MILLIS
+                            + " ms, in the preference order of "
+                            + oracle.losses.partitionOf(violatedKey)
+                            + ":");
             for (NodeId node : cluster.primaries(violatedKey, cluster.ring().nonStandbyCount())) {
                 RecordLookup copy = cluster.machine(node).durableRecord(violatedKey);
                 lines.add(node + ": " + PlainOracle.values(copy.siblings()).keySet() + " " + copy);

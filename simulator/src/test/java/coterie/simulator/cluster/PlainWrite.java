@@ -15,6 +15,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A write that may have taken effect, and the {@link Exemption}s that apply to it. */
@@ -50,6 +51,7 @@ final class PlainWrite {
     final List<PlainWrite> successors = new ArrayList<>();
 
     private final PlainTimeline timeline;
+    private final PlainLosses losses;
     private final PlainRequest request;
     private final boolean isAcknowledged;
     private final Set<Exemption> exemptions = EnumSet.noneOf(Exemption.class);
@@ -58,16 +60,21 @@ final class PlainWrite {
     /** The nodes of the receipt, or the primaries when the cluster was last safe. */
     private List<NodeId> holders;
 
+    /** Whether damage may have destroyed all its copies, which counts as lost disks. */
+    private boolean mayBeDestroyed;
+
     private long heldSinceNanos;
     private int reviewedEventCount = -1;
 
     /** The receipt is null if the outcome is unknown. */
     PlainWrite(
             PlainTimeline timeline,
+            PlainLosses losses,
             Intent intent,
             PlainRequest request,
             @Nullable QuorumReceipt receipt) {
         this.timeline = timeline;
+        this.losses = losses;
         this.intent = intent;
         this.request = request;
         this.settings = request.settings();
@@ -104,6 +111,10 @@ final class PlainWrite {
 
     /** Whether every request that overlaps this write must find it. */
     boolean isBinding() {
+        return isBindingUnlessDestroyed() && !mayBeDestroyed;
+    }
+
+    boolean isBindingUnlessDestroyed() {
         review();
         return isAcknowledged && exemptions.isEmpty();
     }
@@ -120,7 +131,7 @@ final class PlainWrite {
     void onSafe() {
         review();
         exemptions.retainAll(EnumSet.of(Exemption.LOST_DISKS, Exemption.UNFINISHED_UPGRADE));
-        holders = timeline.cluster.primaries(intent.key, timeline.bucket().n());
+        holders = timeline.cluster.primaries(intent.key, timeline.bucketOf(intent.key).n());
         heldSinceNanos = timeline.now();
     }
 
@@ -132,7 +143,11 @@ final class PlainWrite {
     }
 
     boolean hasLostCopy() {
-        return holders.stream().anyMatch(this::hasLostDisk);
+        return holders.stream().anyMatch(this::hasLostCopyOn);
+    }
+
+    private boolean hasLostCopyOn(NodeId node) {
+        return hasLostDisk(node) || losses.isHitSince(node, intent.key, heldSinceNanos);
     }
 
     private boolean hasLostDisk(NodeId node) {
@@ -145,35 +160,37 @@ final class PlainWrite {
         }
         reviewedEventCount = timeline.eventCount();
         List<ClusterMetadata> states = timeline.statesSince(heldSinceNanos);
-        BucketProperties used = request.states().getFirst().bucket(PlainDraw.BUCKET);
+        BucketProperties used = request.states().getFirst().bucket(intent.key.bucket());
         for (ClusterMetadata state : states) {
-            BucketProperties bucket = state.bucket(PlainDraw.BUCKET);
+            BucketProperties bucket = state.bucket(intent.key.bucket());
             if (!state.supports(ClusterVersion.LATEST)
                     && (bucket.n() != used.n() || !bucket.w().equals(used.w()))) {
                 exemptions.add(Exemption.UNFINISHED_UPGRADE);
             }
         }
-        if (timeline.cluster.nodesIncludingRetired().stream().anyMatch(this::hasLostDisk)
-                && mayHaveLostAllCopies(states)) {
+        if (mayHaveLostAllCopies(states, this::hasLostDisk)) {
             exemptions.add(Exemption.LOST_DISKS);
         }
+        mayBeDestroyed |= mayHaveLostAllCopies(states, this::hasLostCopyOn);
     }
 
     /** A holder that is not a primary throughout may have handed its copy to the lost disk. */
-    private boolean mayHaveLostAllCopies(List<ClusterMetadata> states) {
+    private boolean mayHaveLostAllCopies(List<ClusterMetadata> states, Predicate<NodeId> hasLost) {
+        if (timeline.cluster.nodesIncludingRetired().stream().noneMatch(hasLost)) {
+            return false;
+        }
         Set<NodeId> steady = new TreeSet<>(holders);
         Set<NodeId> possible = new TreeSet<>(holders);
         for (ClusterMetadata state : states) {
             for (Ring ring : PlainTimeline.rings(state)) {
                 List<NodeId> primaries =
                         PlainTimeline.primaries(
-                                ring, intent.key, state.bucket(PlainDraw.BUCKET).n());
+                                ring, intent.key, state.bucket(intent.key.bucket()).n());
                 steady.retainAll(primaries);
                 possible.addAll(primaries);
             }
         }
-        return steady.stream().allMatch(this::hasLostDisk)
-                && possible.stream().anyMatch(this::hasLostDisk);
+        return steady.stream().allMatch(hasLost) && possible.stream().anyMatch(hasLost);
     }
 
     @Override
