@@ -40,7 +40,8 @@ final class PlainOperator {
         CORRUPT_RECORD(20, operator -> operator.damage(PlainDamage.Kind.CORRUPT_RECORD)),
         SALVAGE(20, operator -> operator.damage(PlainDamage.Kind.SALVAGE)),
         LOSE_SHARD(10, operator -> operator.damage(PlainDamage.Kind.MISSING_SHARD)),
-        ACCEPT_LOSS(30, PlainOperator::acceptReportedLosses);
+        ACCEPT_LOSS(30, PlainOperator::acceptReportedLosses),
+        HALF_OPEN_LINK(20, PlainOperator::blockConnections);
 
         final int percentOfSeeds;
         private final Consumer<PlainOperator> task;
@@ -201,6 +202,24 @@ final class PlainOperator {
                                                     .map(to -> from + ">" + to))
                                     .toList());
             timeline.after(drawMillis(3_000), this::reconnect);
+        }
+    }
+
+    /** Closes a node's peer port to one peer or to all. The node can still connect to them. */
+    private void blockConnections() {
+        NodeId from = anyMachine().id();
+        NodeId to = anyMachine().id();
+        if (cluster.nodes().size() > 1 && !cluster.network().isPartitioned()) {
+            NetworkPartitions partitions = new NetworkPartitions(cluster, random);
+            if (from.equals(to) || random.nextBoolean()) {
+                timeline.record("close the peer port of " + to);
+                partitions.closePeerPort(to);
+            } else {
+                timeline.record("block the connections " + from + ">" + to);
+                partitions.blockConnections(from, to);
+            }
+            // Long enough for heartbeats to time out, and short leases to expire.
+            timeline.after(drawMillis(8_000), this::reconnect);
         }
     }
 
