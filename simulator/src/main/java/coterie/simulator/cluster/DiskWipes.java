@@ -37,8 +37,14 @@ final class DiskWipes {
                 random.nextBoolean()
                         ? List.of(random.nextInt(victim.shardCount()))
                         : IntStream.range(0, victim.shardCount()).boxed().toList();
+        return wipe(victim, shards);
+    }
+
+    /** Like {@link #wipeRandomMachine}, for these disks. */
+    @Nullable Machine wipe(Machine victim, List<Integer> shards) {
         boolean othersRecovered =
-                machines.stream().allMatch(other -> other == victim || !other.isRecovering());
+                cluster.machines().stream()
+                        .allMatch(other -> other == victim || !other.isRecovering());
         boolean wipesAllDisks = shards.size() == victim.shardCount();
         if (!othersRecovered
                 || !isLossTolerable(victim, shards)

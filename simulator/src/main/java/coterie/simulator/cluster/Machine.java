@@ -23,6 +23,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
@@ -49,6 +50,7 @@ final class Machine {
     private StateDisk runHistoryDisk = new StateDisk(RunHistory.NONE.encode());
     private final StateDisk removalDisk = new StateDisk(new byte[0]);
     private @Nullable SimulatedProcess process;
+    private @Nullable Machine predecessor;
     private boolean retired;
     private boolean declaredDead;
     private long clockSkewMillis;
@@ -94,6 +96,10 @@ final class Machine {
 
     /** Starts a process, unless one is running or the machine is retired. */
     void start() {
+        if (predecessor != null && (predecessor.process != null || predecessor.retired)) {
+            predecessor.crash();
+            cluster.metadataChecker().resetProgress(id);
+        }
         startedWithClockBehindWipedRun |= wallMillis() <= maxWipedRunOrder;
         if (process == null && !retired && needsToJoin()) {
             cluster.joinSimulator().joinWithRetries(this);
@@ -300,6 +306,9 @@ final class Machine {
         cluster.scheduler().trace("wipe", id + " " + shards);
         boolean hadHints = disks.hintCount() > 0;
         wipedOrRestoredAtNanos = cluster.scheduler().now();
+        if (shards.size() == disks.shardCount() && metadataLogDisk != null) {
+            keepAsPredecessor();
+        }
         shards.forEach(disks::wipe);
         if (shards.size() == disks.shardCount()) {
             storedRunHistory()
@@ -316,6 +325,36 @@ final class Machine {
         if (hadHints && disks.hintCount() == 0) {
             cluster.recordCoverage(CoverageEvent.HINTS_LOST_WITH_DISK);
         }
+    }
+
+    private void keepAsPredecessor() {
+        if (predecessor != null) {
+            predecessor.crash();
+        }
+        Machine old = new Machine(cluster, id, shardCount(), random, clock);
+        old.disks.restore(IntStream.range(0, shardCount()).mapToObj(disks::disk).toList());
+        old.metadataLogDisk = metadataLogDisk;
+        old.runHistoryDisk = runHistoryDisk;
+        old.directoryId = directoryId;
+        old.fileIdentity = fileIdentity;
+        predecessor = old;
+    }
+
+    /** The machine with the last data directory that was replaced, or null. */
+    @Nullable Machine predecessor() {
+        return predecessor;
+    }
+
+    /** Kills the process, and runs the predecessor at its address until the next start. */
+    void startPredecessor() {
+        crash();
+        cluster.metadataChecker().resetProgress(id);
+        Objects.requireNonNull(predecessor).reactivate();
+    }
+
+    /** The process that peers reach at this machine's address. */
+    @Nullable SimulatedProcess listeningProcess() {
+        return process == null && predecessor != null ? predecessor.process : process;
     }
 
     /** Removes a shard's files, but not the node's. The process must not be running. */
@@ -369,12 +408,13 @@ final class Machine {
     }
 
     /**
-     * Whether the node may legitimately report a rollback: the machine was restored, or lost a disk
-     * and has not yet recorded that in its run history. A clock that was set back can also make a
-     * process run from before a wipe look newer than the current one.
+     * Whether the node may legitimately report a rollback: the machine was restored, runs its
+     * predecessor, or lost a disk and has not yet recorded that in its run history. A clock that
+     * was set back can also make a process run from before a wipe look newer than the current one.
      */
     boolean canAppearRolledBack() {
         return restoredAtNanos >= 0
+                || (predecessor != null && predecessor.process != null)
                 || storedRunHistory().minCheckedOrder() == minCheckedOrderAtWipe
                 || (startedWithClockBehindWipedRun
                         && storedRunHistory().minCheckedOrder() <= maxWipedRunOrder);

@@ -69,7 +69,7 @@ final class SimulatedLink {
                 delay,
                 "connect",
                 () -> {
-                    SimulatedProcess peerProcess = cluster.machine(peer).process();
+                    SimulatedProcess peerProcess = cluster.machine(peer).listeningProcess();
                     if (isPartitioned
                             || peerProcess == null
                             || !peerProcess.acceptsPeer(owner.self())) {
@@ -81,10 +81,19 @@ final class SimulatedLink {
                         if (rejectedAsFormerMember) {
                             owner.onRejectedAsFormerMember(peer);
                         }
+                    } else if (hasReplacedEnd(peerProcess)) {
+                        disconnect();
+                        if (peerProcess.knowsAsReplaced(owner)) {
+                            owner.onRejectedAsReplaced(peer);
+                        }
                     } else {
                         onConnected(peerProcess);
                     }
                 });
+    }
+
+    private boolean hasReplacedEnd(SimulatedProcess peerProcess) {
+        return peerProcess.knowsAsReplaced(owner) || owner.knowsAsReplaced(peerProcess);
     }
 
     private void onConnected(SimulatedProcess peerProcess) {
@@ -128,7 +137,12 @@ final class SimulatedLink {
             reportLost(packet);
             return;
         }
-        if (peerProcess.isAlive()) {
+        if (peerProcess.isAlive() && hasReplacedEnd(peerProcess)) {
+            reportLost(packet);
+            if (owner.isAlive() && connectedProcess == peerProcess) {
+                disconnect();
+            }
+        } else if (peerProcess.isAlive()) {
             peerProcess.receive(owner.self(), packet, isDuplicate);
         } else {
             reportLost(packet);

@@ -331,6 +331,21 @@ final class SimulatedProcess {
         return metadataLog == null || metadataLog.acceptsPeer(other);
     }
 
+    /**
+     * Whether this process knows that another data directory has taken the place of the other's.
+     */
+    boolean knowsAsReplaced(SimulatedProcess other) {
+        return metadataLog != null
+                && metadataLog
+                        .state()
+                        .directories()
+                        .isReplaced(other.self(), other.machine.directoryId());
+    }
+
+    void onRejectedAsReplaced(NodeId peer) {
+        runIfAlive(() -> peerListener.onRejectedAsReplaced(peer));
+    }
+
     /** Whether this process knows that the node has left the cluster. */
     boolean isFormerMember(NodeId other) {
         return metadataLog != null && metadataLog.isFormerMember(other);

@@ -52,9 +52,10 @@ record PlainDraw(
         actions.removeIf(action -> random.nextInt(100) >= action.percentOfSeeds);
 
         Scenario scenario = scenario(seed, actions, random);
-        // Older versions do not track which replicas hold the keys of an earlier n.
+        // Older versions track neither the replicas of an earlier n nor the members' directories.
         if (scenario.churn().versions().initial() != ClusterVersion.LATEST) {
             actions.removeIf(Action::isDamage);
+            actions.remove(Action.START_OLD_DIRECTORY);
         }
         if (actions.stream().noneMatch(Action::isDamage)) {
             actions.remove(Action.ACCEPT_LOSS);
@@ -162,7 +163,7 @@ record PlainDraw(
 
     /** Whether the run has a second half, after its tombstones were purged. */
     boolean awaitsPurge() {
-        return scenario.seed() % 3 == 0
+        return (scenario.seed() % 3 == 0 || actions.contains(Action.START_OLD_DIRECTORY))
                 && scenario.repairConfig().repair().intervalMillis() < DAY_MILLIS;
     }
 

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /** Injects the faults, and takes the actions, that a {@link PlainDraw} has chosen. */
 final class PlainOperator {
@@ -41,7 +42,8 @@ final class PlainOperator {
         SALVAGE(20, operator -> operator.damage(PlainDamage.Kind.SALVAGE)),
         LOSE_SHARD(10, operator -> operator.damage(PlainDamage.Kind.MISSING_SHARD)),
         ACCEPT_LOSS(30, PlainOperator::acceptReportedLosses),
-        HALF_OPEN_LINK(20, PlainOperator::blockConnections);
+        HALF_OPEN_LINK(20, PlainOperator::blockConnections),
+        START_OLD_DIRECTORY(20, PlainOperator::startOldDirectory);
 
         final int percentOfSeeds;
         private final Consumer<PlainOperator> task;
@@ -65,6 +67,7 @@ final class PlainOperator {
     private final List<Action> actions;
     private final PlainClient.Fault fault;
     private boolean isResting;
+    private boolean hasRested;
 
     PlainOperator(
             PlainDraw draw,
@@ -133,6 +136,7 @@ final class PlainOperator {
         isResting = true;
         timeline.advance(millis);
         isResting = false;
+        hasRested = true;
     }
 
     void heal() {
@@ -235,6 +239,33 @@ final class PlainOperator {
         Machine wiped = new DiskWipes(cluster, random).wipeRandomMachine();
         if (wiped != null) {
             startLater(wiped);
+        }
+    }
+
+    /** Replaces a data directory, or starts one that was replaced while its successor is down. */
+    private void startOldDirectory() {
+        List<Machine> successors =
+                cluster.machines().stream()
+                        .filter(machine -> machine.predecessor() != null)
+                        .toList();
+        if (successors.isEmpty() || random.nextInt(4) == 0) {
+            Machine victim = anyMachine();
+            if (new DiskWipes(cluster, random)
+                            .wipe(victim, IntStream.range(0, victim.shardCount()).boxed().toList())
+                    != null) {
+                startLater(victim);
+            }
+            return;
+        }
+        Machine successor = PlainDraw.pick(random, successors);
+        boolean hasTakenOver =
+                timeline.metadata().directories().currentOf(successor.id())
+                        == successor.directoryId().value();
+        // A directory that was rejected once knows it, so its first start waits for the purge.
+        if (hasTakenOver && (hasRested || !draw.awaitsPurge())) {
+            timeline.record("the old directory of " + successor.id() + " returns");
+            successor.startPredecessor();
+            startLater(successor);
         }
     }
 

@@ -58,10 +58,15 @@ final class PlainOracle {
         /** A key whose last copy was destroyed is reported, and does not read as absent. */
         NO_SILENT_LOSS,
         /** No report or response claims the loss of what an undamaged replica has. */
-        NO_FALSE_LOSS;
+        NO_FALSE_LOSS,
+        /**
+         * A replaced directory gets no lease and stops serving, and its successor stays a member.
+         */
+        REPLACED;
 
-        boolean needsDamage() {
-            return this == NO_SILENT_LOSS || this == NO_FALSE_LOSS;
+        /** Whether only the seeds with a certain fault reach it. */
+        boolean isRare() {
+            return this == NO_SILENT_LOSS || this == NO_FALSE_LOSS || this == REPLACED;
         }
     }
 
@@ -333,6 +338,44 @@ final class PlainOracle {
                                     partition,
                                     cluster.ring().replicas(PartitionId.of(partition)).nodes()));
         }
+    }
+
+    /** The other checks find what an old directory has spread. */
+    void checkDirectories() {
+        for (NodeId member : timeline.metadata().membership().states().keySet()) {
+            Machine successor = cluster.machine(member);
+            if (successor.predecessor() == null || successor.isDeclaredDead()) {
+                continue;
+            }
+            if (successor.isRetired()) {
+                throw new Violated(
+                        Check.REPLACED, null, "the new directory of " + member + " has exited");
+            }
+            SimulatedProcess old = successor.predecessor().process();
+            if (old != null
+                    && old.isServing()
+                    && (old.node().hasLease(old.clockNanos()) || isSurelyRejected(old))) {
+                throw new Violated(
+                        Check.REPLACED,
+                        null,
+                        "the old directory of "
+                                + member
+                                + " serves despite "
+                                + timeline.metadata().directories().byMember().get(member));
+            }
+            if (successor.predecessor().isRetired()) {
+                checkCounts.merge(Check.REPLACED, 1, Integer::sum);
+            }
+        }
+    }
+
+    private boolean isSurelyRejected(SimulatedProcess old) {
+        return timeline.isCalm(old.self(), timeline.now())
+                && cluster.servingProcesses().stream()
+                        .anyMatch(peer ->
+                                old.acceptsPeer(peer.self())
+                                        && peer.knowsAsReplaced(old)
+                                        && timeline.isCalm(peer.self(), timeline.now()));
     }
 
     private void requireTrueLoss(boolean mayBeTrue, @Nullable Key key, String claim) {

@@ -61,13 +61,12 @@ class PlainSimulationTest {
                 .isEmpty();
         if (seeds.isStandard()) {
             for (Check check : Check.values()) {
-                if (check.needsDamage() && seeds.equals(FIRST_SEEDS)) {
+                if (check.isRare() && seeds.equals(FIRST_SEEDS)) {
                     continue;
                 }
                 assertThat((long) counts.getOrDefault(check, 0))
                         .as("%s in %s", check, counts)
-                        .isGreaterThan(
-                                (check.needsDamage() ? 1 : MIN_CHECKS_PER_SEED) * seeds.count());
+                        .isGreaterThan((check.isRare() ? 1 : MIN_CHECKS_PER_SEED) * seeds.count());
             }
         }
     }

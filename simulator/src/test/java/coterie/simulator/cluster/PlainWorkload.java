@@ -141,6 +141,7 @@ final class PlainWorkload {
             BooleanSupplier hasNewEvent = () -> timeline.eventCount() != eventCount;
             client.step();
             oracle.checkReportedLosses();
+            oracle.checkDirectories();
             if (timeline.now() >= nextStatusNanos) {
                 // The first safe verdict is the most likely to be wrong.
                 long intervalMillis = (checkSafety() ? 3 : 1) * STATUS_INTERVAL_MILLIS;
@@ -177,6 +178,7 @@ final class PlainWorkload {
             }
             timeline.advance(STATUS_INTERVAL_MILLIS);
             oracle.checkReportedLosses();
+            oracle.checkDirectories();
         } while (!condition.getAsBoolean());
         return true;
     }
