@@ -49,7 +49,11 @@ record PlainDraw(
     static PlainDraw of(long seed) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x91A1);
         Set<Action> actions = EnumSet.allOf(Action.class);
-        actions.removeIf(action -> random.nextInt(100) >= action.percentOfSeeds);
+        // A second stream, so that appending an action changes no seed's cluster or bucket.
+        SplittableRandom extra = new SplittableRandom(~seed);
+        Set<Action> basic = EnumSet.range(Action.CRASH, Action.CHANGE_TTL);
+        actions.removeIf(action ->
+                (basic.contains(action) ? random : extra).nextInt(100) >= action.percentOfSeeds);
 
         Scenario scenario = scenario(seed, actions, random);
         // Older versions track neither the replicas of an earlier n nor the members' directories.
@@ -67,7 +71,7 @@ record PlainDraw(
         return new PlainDraw(
                 scenario,
                 bucket,
-                pick(random, Stream.of(1, 2, 3).filter(n -> n != bucket.n()).toList()),
+                pick(extra, Stream.of(1, 2, 3).filter(n -> n != bucket.n()).toList()),
                 actions,
                 random.nextInt(5) == 0,
                 random.nextBoolean(),
