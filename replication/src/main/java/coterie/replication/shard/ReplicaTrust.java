@@ -462,10 +462,12 @@ public final class ReplicaTrust {
         };
     }
 
-    /** The lowest N that each bucket's keys may have. */
+    /** Every N that the buckets' keys may have. */
     public static SortedSet<Integer> replicaCounts(ClusterMetadata metadata) {
         SortedSet<Integer> counts = new TreeSet<>(List.of(BucketProperties.DEFAULT.n()));
-        metadata.buckets().values().forEach(bucket -> counts.add(bucket.lowestN()));
+        metadata.buckets()
+                .values()
+                .forEach(bucket -> counts.addAll(bucket.earlierN().with(bucket.n()).values()));
         return counts;
     }
 

@@ -441,6 +441,18 @@ class LostDataTest {
     }
 
     @Test
+    void lossIsFoundAlthoughNIsLoweredBeforeItsAssessment() throws IOException {
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest.IsWhole));
+        lose("range", 2);
+        setN("b@", 1, false);
+
+        cluster.setMessageFilter((_, _) -> true);
+        cluster.advanceMillis(15_000);
+
+        assertThat(list("b@")).isEqualTo("lost");
+    }
+
+    @Test
     void mapDoesNotBeginAgainBeforeItsDamageIsAssessed() {
         cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest.IsWhole));
 

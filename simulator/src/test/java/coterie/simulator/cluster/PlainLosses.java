@@ -111,19 +111,20 @@ final class PlainLosses {
     }
 
     /**
-     * Whether every replica that the bucket had in the partition is damaged. A replica with a lost
-     * key cannot restore one that has lost unknown keys.
+     * Whether every replica that the bucket had in the partition is damaged. A later n counts too,
+     * because it may precede the comparison of the replicas.
      */
-    boolean mayBeLost(String bucket, PartitionId partition, List<Key> lostKeys) {
+    boolean mayBeLost(String bucket, PartitionId partition) {
         return rangeDamages(partition)
-                .flatMap(damage -> damage.states.stream())
+                .flatMap(damage ->
+                        Stream.concat(
+                                damage.states.stream(),
+                                timeline.statesSince(damage.nanos).stream()))
                 .flatMap(state -> replicaSets(state, bucket, partition))
                 .anyMatch(nodes ->
                         nodes.stream()
                                 .allMatch(node ->
                                         cluster.machine(node).hasLostDataSince(safeAtNanos)
-                                                || lostKeys.stream()
-                                                        .anyMatch(key -> isHitSince(node, key, 0))
                                                 || rangeDamages(partition)
                                                         .anyMatch(damage ->
                                                                 damage.node.equals(node))));

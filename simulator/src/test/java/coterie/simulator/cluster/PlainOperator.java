@@ -8,6 +8,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.MemberDirectories;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.simulator.cluster.PlainOperator.Action;
@@ -258,9 +259,14 @@ final class PlainOperator {
             return;
         }
         Machine successor = PlainDraw.pick(random, successors);
+        // The cluster cannot recognize a directory that was replaced before it had registered.
+        MemberDirectories.Registration takeover =
+                timeline.metadata().directories().lastTakeoverOf(successor.id());
         boolean hasTakenOver =
-                timeline.metadata().directories().currentOf(successor.id())
-                        == successor.directoryId().value();
+                takeover != null
+                        && takeover.current() == successor.directoryId().value()
+                        && takeover.replaced()
+                                .contains(successor.predecessor().directoryId().value());
         // A directory that was rejected once knows it, so its first start waits for the purge.
         if (hasTakenOver && (hasRested || !draw.awaitsPurge())) {
             timeline.record("the old directory of " + successor.id() + " returns");

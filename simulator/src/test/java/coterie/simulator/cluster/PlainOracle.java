@@ -271,21 +271,6 @@ final class PlainOracle {
                         !mustExist(key, write -> write.endNanos < nanos && write.isBinding()));
     }
 
-    private boolean mayBeLost(String bucket, PartitionId partition) {
-        return losses.mayBeLost(bucket, partition, List.of())
-                || (losses.hasDamage()
-                        && losses.mayBeLost(
-                                bucket,
-                                partition,
-                                keys.keySet().stream()
-                                        .filter(key ->
-                                                key.bucket().equals(bucket)
-                                                        && losses.partitionOf(key)
-                                                                .equals(partition))
-                                        .filter(this::mayBeLost)
-                                        .toList()));
-    }
-
     /** Checks a response that depends on these keys, and on unknown keys of these partitions. */
     void checkClaimedLoss(
             PlainRequest request, Object outcome, List<Key> known, List<PartitionId> partitions) {
@@ -299,7 +284,7 @@ final class PlainOracle {
                                             mayBeLost(key) || lacksIntactReplica(key, failure))
                             || partitions.stream()
                                     .anyMatch(partition ->
-                                            mayBeLost(request.bucketName(), partition)),
+                                            losses.mayBeLost(request.bucketName(), partition)),
                     known.size() == 1 ? known.getFirst() : null,
                     "%s in %s got %s".formatted(request.bucketName(), partitions, outcome));
         }
@@ -331,7 +316,8 @@ final class PlainOracle {
             // A node cannot know that no bucket with the default properties had keys there.
             requireTrueLoss(
                     Stream.of(PlainDraw.BUCKET, PlainDraw.BYSTANDER, "unconfigured")
-                            .anyMatch(bucket -> mayBeLost(bucket, PartitionId.of(partition))),
+                            .anyMatch(
+                                    bucket -> losses.mayBeLost(bucket, PartitionId.of(partition))),
                     null,
                     "partition %s on %s is reported as lost"
                             .formatted(
@@ -437,7 +423,7 @@ final class PlainOracle {
                         .allMatch(node -> timeline.isCalm(node, request.startNanos()))) {
             return;
         }
-        if (mayBeLost(key) || mayBeLost(key.bucket(), losses.partitionOf(key))) {
+        if (mayBeLost(key) || losses.mayBeLost(key.bucket(), losses.partitionOf(key))) {
             return;
         }
         List<NodeId> healthy =
