@@ -271,7 +271,7 @@ final class FileDamageTest {
                                     new ShardMap(SampleDirectory.SHARDS).shardOf(partition)
                                             == shard)
                             .map(PendingRepair::withUnknownPeer)
-                            .allMatch(sample.engine(shard).pendingRepairs()::containsKey);
+                            .allMatch(sample.engine(shard).pendingRepairs().keySet()::contains);
             sample.kill();
             int lost = 0;
             Set<String> names = new TreeSet<>(expected.keySet());
