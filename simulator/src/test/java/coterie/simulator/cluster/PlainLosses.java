@@ -81,12 +81,17 @@ final class PlainLosses {
         return !damages.isEmpty();
     }
 
-    /** A disk that is lost afterwards takes the evidence with it. */
+    /**
+     * A disk that is lost afterwards takes the evidence with it, and its successor counts as whole.
+     */
     boolean mustBeReported(Key key) {
         Long nanos = destroyedAtNanos.get(key);
         return nanos != null
-                && hits(key)
-                        .noneMatch(damage -> cluster.machine(damage.node).hasLostDataSince(nanos));
+                && Stream.concat(
+                                hits(key).map(Damage::node),
+                                replicaSets(timeline.metadata(), key.bucket(), partitionOf(key))
+                                        .flatMap(List::stream))
+                        .noneMatch(node -> cluster.machine(node).hasLostDataSince(nanos));
     }
 
     private Stream<Damage> hits(Key key) {

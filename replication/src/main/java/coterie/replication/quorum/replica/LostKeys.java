@@ -34,6 +34,7 @@ final class LostKeys {
 
     private static final int PAGE_RECORDS = 128;
     private static final long PAGE_BYTES = 512L << 10;
+    private static final Merge VERIFY = new Merge(new ReplicatedRecord(Siblings.NONE, 1), true);
 
     private final ShardContext shard;
     private final Consumer<Key> recover;
@@ -119,7 +120,14 @@ final class LostKeys {
                             lookup -> {
                                 if (lookup.verified()) {
                                     remove(key);
+                                } else if (!lookup.isLost() && isConfirmed(key)) {
+                                    // No replica had more, so this must not wait for one that is
+                                    // down.
+                                    shard.engine().update(key, VERIFY, _ -> {});
                                 } else if (!lookup.isLost()) {
+                                    remove(
+                                            key); // a scan also finds records that only await
+                                                  // recovery
                                     recover.accept(key);
                                 }
                             });
@@ -196,7 +204,7 @@ final class LostKeys {
             shard.engine()
                     .update(
                             key,
-                            new Merge(new ReplicatedRecord(Siblings.NONE, 1), true),
+                            VERIFY,
                             outcome -> {
                                 if (outcome instanceof UpdateOutcome.Durable) {
                                     remove(key);

@@ -174,7 +174,20 @@ class LostKeysTest {
     }
 
     @Test
-    void reviewRecoversALostKeyOnlyOnceItIsWritten() {
+    void keyThatAScanHasFoundIsNoLongerReportedOnceItHasAValue() {
+        noPeerHasTheKey();
+        tracker = n1.fixture.n1().corruptRecords();
+        review();
+
+        n1.store(KEY, siblingsWithCounter(2));
+        review();
+
+        assertThat(tracker.losses().keys()).isEmpty();
+        assertThat(tracker.unrepairedCount()).isOne();
+    }
+
+    @Test
+    void lostKeyThatIsWrittenIsVerifiedWithoutAnyPeer() {
         noPeerHasTheKey();
         awaitRetry();
         review();
@@ -182,7 +195,7 @@ class LostKeysTest {
 
         n1.store(KEY, siblingsWithCounter(2));
         review();
-        noPeerHasTheKey();
+
         assertThat(n1.read(KEY).verified()).isTrue();
     }
 
