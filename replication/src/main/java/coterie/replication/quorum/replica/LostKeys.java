@@ -125,9 +125,8 @@ final class LostKeys {
                                     // down.
                                     shard.engine().update(key, VERIFY, _ -> {});
                                 } else if (!lookup.isLost()) {
-                                    remove(
-                                            key); // a scan also finds records that only await
-                                                  // recovery
+                                    remove(key); // a scan also finds records that only await
+                                    // recovery
                                     recover.accept(key);
                                 }
                             });
