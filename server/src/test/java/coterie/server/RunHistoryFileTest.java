@@ -83,7 +83,8 @@ class RunHistoryFileTest {
     void aRestoreIsDetectedAndRememberedAcrossRestarts(String restore) throws Exception {
         assumeTrue(shell("command -v " + restore.split(" ", 2)[0]) == 0);
         save(1);
-        assertThat(shell("cp -a data copy")).isZero();
+        // This JVM may have loaded the libraries, and would crash if they were overwritten.
+        assertThat(shell("cp -a data copy; rm -rf copy/native")).isZero();
         // Save twice more, because file systems tend to reuse the inode of the file's first version
         // for its third version.
         save(2);
