@@ -228,29 +228,35 @@ public final class MemberRoutes {
         }
         Command.AcceptLoss accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        Consumer<LossAcceptance.Result> onResult =
-                result -> exchange.runOnEventLoop(() -> finishAcceptance(exchange, accept, result));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
                 body -> {
                     rejectBody(body, "accept-loss");
-                    Epoch current = cluster.metadata().membership().epoch();
-                    if (accept.at().equals(current)) {
-                        exchange.telemetry()
-                                .auditProposal(
-                                        accept, () -> repair.acceptLosses(timeoutNanos, onResult));
-                    } else {
-                        exchange.sendProblem(
-                                Problem.of(
-                                        ProblemCode.CONFLICT,
-                                        "the epoch is "
-                                                + current
-                                                + ", not "
-                                                + accept.at()
-                                                + "; check the status again"));
-                    }
+                    // The operator may have seen the epoch on another node.
+                    proposer.awaitMetadata(
+                            exchange,
+                            state -> state.membership().epoch().value() >= accept.at().value(),
+                            timeoutNanos,
+                            _ -> startAcceptance(exchange, accept, timeoutNanos));
                 });
+    }
+
+    private void startAcceptance(
+            HttpExchange exchange, Command.AcceptLoss accept, long timeoutNanos) {
+        Epoch current = cluster.metadata().membership().epoch();
+        if (!accept.at().equals(current)) {
+            exchange.sendProblem(
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "the epoch is %s, not %s; check the status again"
+                                    .formatted(current, accept.at())));
+            return;
+        }
+        Consumer<LossAcceptance.Result> onResult =
+                result -> exchange.runOnEventLoop(() -> finishAcceptance(exchange, accept, result));
+        exchange.telemetry()
+                .auditProposal(accept, () -> repair.acceptLosses(timeoutNanos, onResult));
     }
 
     private void finishAcceptance(

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 
 /**
  * Proposes commands to the metadata log on behalf of clients, and responds with a problem if a
@@ -91,29 +93,40 @@ public final class MetadataProposer {
             long timeoutNanos,
             String subject,
             Consumer<ClusterMetadata> onAccepted) {
-        long remainingNanos = timeoutNanos - POLL_INTERVAL.toNanos();
         // Once the cluster has an id, members that run 0.2.0
         // or 0.3.0 reject nodes of version 0.1.0.
-        if (cluster.metadata().id() != null) {
-            propose(exchange, command, timeoutNanos, subject, onAccepted);
-        } else if (remainingNanos > 0) {
-            exchange.context()
-                    .setTimer(
-                            POLL_INTERVAL.toMillis(),
-                            _ ->
-                                    exchange.runGuarded(() ->
-                                            proposeOnceUpgraded(
-                                                    exchange,
-                                                    command,
-                                                    remainingNanos,
-                                                    subject,
-                                                    onAccepted)));
-        } else {
-            exchange.sendProblem(
-                    Problem.notReady(
-                            "the upgrade is not final yet: every member must run this version."
-                                    + " With upgrade.hold, then run 'coterie upgrade --finalize'"));
+        awaitMetadata(
+                exchange,
+                state -> state.id() != null,
+                timeoutNanos,
+                remainingNanos -> {
+                    if (cluster.metadata().id() != null) {
+                        propose(exchange, command, remainingNanos, subject, onAccepted);
+                    } else {
+                        exchange.sendProblem(
+                                Problem.notReady(
+                                        "the upgrade is not final yet: every member must run this version."
+                                                + " With upgrade.hold, then run 'coterie upgrade --finalize'"));
+                    }
+                });
+    }
+
+    /**
+     * Passes the remaining time on once this node's metadata meets the condition, or the time is
+     * up.
+     */
+    void awaitMetadata(
+            HttpExchange exchange,
+            Predicate<ClusterMetadata> condition,
+            long timeoutNanos,
+            LongConsumer next) {
+        long remainingNanos = timeoutNanos - POLL_INTERVAL.toNanos();
+        if (remainingNanos <= 0 || condition.test(cluster.metadata())) {
+            next.accept(timeoutNanos);
+            return;
         }
+        Runnable retry = () -> awaitMetadata(exchange, condition, remainingNanos, next);
+        exchange.context().setTimer(POLL_INTERVAL.toMillis(), _ -> exchange.runGuarded(retry));
     }
 
     /** See {@link ClusterChanges#allSupport}. */

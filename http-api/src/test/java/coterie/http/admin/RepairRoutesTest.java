@@ -243,4 +243,25 @@ class RepairRoutesTest {
         assertThat(api.request("POST", accept).status()).isEqualTo(202);
         assertThat(api.request("POST", accept).status()).isEqualTo(409);
     }
+
+    @Test
+    void acceptanceWaitsForAnEpochThatTheNodeHasNotLearnedYet() {
+        Losses lost = new Losses(1, List.of("b/k"), List.of(), List.of());
+        api.repair.scrub = new ScrubStatus(false, 1, 90, 1, 0, 5_000, true, lost);
+        String accept =
+                "/v1/cluster/accept-loss?epoch="
+                        + api.store.metadata().membership().epoch().next().value();
+
+        try (RawClient client = api.client()) {
+            client.send(
+                    "POST "
+                            + accept
+                            + " HTTP/1.1\r\nHost: localhost\r\nCoterie-Timeout-Ms: 30000\r\nContent-Length: 0\r\n\r\n");
+            assertThat(api.request("POST", accept, "Coterie-Timeout-Ms: 200").status())
+                    .isEqualTo(409);
+            api.store.commit(new Command.BeginEpoch());
+
+            assertThat(client.receive().status()).isEqualTo(202);
+        }
+    }
 }
