@@ -23,7 +23,7 @@ public enum LossMarker {
     UNKNOWN_COPIES("--lost-unknown-copies"),
     /** Records with unknown keys are gone from the first replicas, whose number ends the name. */
     FIRST_COPIES("--lost-first-copies-"),
-    /** Records with unknown keys are gone from every replica. */
+    /** Stands for any {@link #FIRST_COPIES} before cluster version 0.7, and counts for every N. */
     ALL_COPIES("--lost-all-copies"),
     /** The markers of earlier commits do not apply to the bucket whose hash ends the name. */
     EXCLUDED_BUCKET("--lost-except-");
@@ -46,9 +46,7 @@ public enum LossMarker {
 
     /** The row for a partition that has lost keys with this or a lower N. */
     public static PendingRepair upTo(int n, PartitionId partition) {
-        return n == StoredRecord.MAX_REPLICA_COUNT
-                ? ALL_COPIES.in(partition)
-                : FIRST_COPIES.in(partition, Integer.toString(n));
+        return FIRST_COPIES.in(partition, Integer.toString(n));
     }
 
     public static PendingRepair excluding(String bucket, PartitionId partition) {

@@ -5,6 +5,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.quorum.DeletedKeyCheck.DisputedKey;
 import coterie.replication.shard.CallFailure;
 import coterie.replication.shard.Event;
@@ -206,7 +207,10 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
         if (group.streams.stream().noneMatch(KeyStream::isAwaitingPage)) {
             Map<NodeId, Boolean> responses = group.responses();
             coverage = coverage.and(group.plan.coverageOf(responses));
-            if (!group.plan.canSucceedWith(responses) || group.hasLostData()) {
+            // Before version 0.7, a replica also reports a loss for buckets that have more copies.
+            boolean isLost =
+                    group.hasLostData() && shard().rings().metadata().supports(ClusterVersion.V0_7);
+            if (isLost || !group.plan.canSucceedWith(responses)) {
                 finish(group.quorumNotMet());
             }
         }

@@ -13,7 +13,10 @@ import coterie.ring.Replicas;
 import coterie.storage.Change;
 import coterie.storage.Merge;
 import coterie.storage.UpdateOutcome;
+import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,7 +81,7 @@ final class LossAssessment extends Operation<@Nullable Integer> {
                 id -> new RepairRequest.IsWhole(id, shard().epoch(), partition, n),
                 reply ->
                         markLost(
-                                reply.corruptKeys().stream().filter(this::belongsHere).iterator(),
+                                reply.corruptKeys().stream().filter(this::belongsHere).toList(),
                                 reply.isVerified()
                                         ? () -> finish(lostN)
                                         : () -> findWholeReplica(n, peers)),
@@ -98,25 +101,29 @@ final class LossAssessment extends Operation<@Nullable Integer> {
                         shard().self(), shard().rings().bucketProperties(key.bucket()).n());
     }
 
-    private void markLost(Iterator<Key> keys, Runnable onDurable) {
-        if (!keys.hasNext()) {
-            onDurable.run();
-            return;
-        }
-        Key key = keys.next();
-        shard().engine()
-                .update(
-                        key,
-                        new Merge.LostKey(),
-                        outcome -> {
-                            if (outcome instanceof UpdateOutcome.Durable(Change change)
-                                    && !hasEnded()) {
-                                if (change instanceof Change.Store) {
-                                    corruptRecords.recoverRecord(key);
+    private void markLost(List<Key> keys, Runnable onDurable) {
+        Set<Key> remaining = new HashSet<>(keys);
+        for (Key key : keys) {
+            shard().engine()
+                    .update(
+                            key,
+                            new Merge.LostKey(),
+                            outcome -> {
+                                if (outcome instanceof UpdateOutcome.Durable(Change change)) {
+                                    if (change instanceof Change.Store) {
+                                        corruptRecords.recoverRecord(key);
+                                    }
+                                    if (remaining.remove(key)
+                                            && remaining.isEmpty()
+                                            && !hasEnded()) {
+                                        onDurable.run();
+                                    }
                                 }
-                                markLost(keys, onDurable);
-                            }
-                        });
+                            });
+        }
+        if (keys.isEmpty()) {
+            onDurable.run();
+        }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package coterie.replication.shard;
 
+import static coterie.storage.LossMarker.ALL_COPIES;
 import static coterie.storage.LossMarker.EXCLUDED_BUCKET;
 import static coterie.storage.LossMarker.KEYS;
 import static coterie.storage.LossMarker.LOCAL_COPIES;
@@ -313,7 +314,9 @@ public final class ReplicaTrust {
         if (n > 0 && isDamaged(partition)) {
             apply(
                     new MarkPending(
-                            LossMarker.upTo(hasExactLosses() ? n : Replicas.MAX_COUNT, partition)),
+                            hasExactLosses()
+                                    ? LossMarker.upTo(n, partition)
+                                    : ALL_COPIES.in(partition)),
                     end);
         } else {
             end.run();
@@ -393,10 +396,22 @@ public final class ReplicaTrust {
                 clear(row);
             } else if (markerOf(row) == UNKNOWN_COPIES) {
                 apply(new MarkPending(SINGLE_COPIES.in(row.partition())), () -> clear(row));
+            } else if (markerOf(row) == ALL_COPIES && hasExactLosses()) {
+                applyAll(exactMarkers(row.partition()), () -> clear(row));
             }
         }
         List.copyOf(toReschedule).forEach(this::reschedule);
         publish();
+    }
+
+    /** A loss of unknown size is certain for the lowest N, and is assessed again for the others. */
+    private List<MarkPending> exactMarkers(PartitionId partition) {
+        SortedSet<Integer> counts = replicaCounts(rings.metadata()).tailSet(2);
+        return counts.size() == 1
+                ? List.of(new MarkPending(LossMarker.upTo(Replicas.MAX_COUNT, partition)))
+                : List.of(
+                        new MarkPending(LOCAL_COPIES.in(partition)),
+                        new MarkPending(LossMarker.upTo(counts.first(), partition)));
     }
 
     private boolean isObsolete(PendingRepair marker) {

@@ -278,8 +278,26 @@ class LostRangesTest {
         assertThat(reads.getFirst())
                 .matches(read ->
                         read instanceof Failure.QuorumNotMet failure && failure.hasLostData());
-        assertThat(engine.pendingRepairs()).containsOnlyKeys(ALL_COPIES.in(partition));
+        assertThat(engine.pendingRepairs())
+                .containsOnlyKeys(LossMarker.upTo(Replicas.MAX_COUNT, partition));
         assertThat(cluster.node("n1").repair().scrubStatus().lost().partitions())
                 .containsExactly(partition.value());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 2", "false, 3"})
+    void lossFromBeforeTheUpgradeIsAssessedAgain(boolean isThirdWhole, int lostN) {
+        setBucketN(2);
+        review(ALL_COPIES);
+        review();
+        assertThat(trust.stateOf(partition, "n2")).isEqualTo(State.LOST);
+        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.DAMAGED);
+
+        n1.replyVerified(second, false);
+        n1.replyVerified(second, false);
+        n1.replyVerified(third, isThirdWhole);
+
+        assertThat(trust.isWhole(partition, lostN)).isFalse();
+        assertThat(trust.isWhole(partition, lostN + 1)).isTrue();
     }
 }
