@@ -42,6 +42,7 @@ public final class HttpApi {
                     HeaderValues.TIMEOUT_MS,
                     RequestHeaders.CONSISTENCY,
                     RequestHeaders.OVERWRITE,
+                    RequestHeaders.ATTEMPT,
                     RequestHeaders.OVERLAP,
                     RequestHeaders.SESSION,
                     StrongKeyHeaders.REQUEST_ID,

@@ -55,6 +55,11 @@ public sealed interface Change {
         WRONG_TYPE
     }
 
+    /** A later attempt of the same write has cancelled this one. */
+    enum Cancelled implements WriteRejection {
+        CANCELLED
+    }
+
     /**
      * The write would exceed the limit on a key's siblings.
      *

@@ -1,6 +1,7 @@
 package coterie.storage;
 
 import coterie.storage.version.Actor;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  *     then are dropped, so that they do not fill the key
  * @param overwrites whether the write supersedes all siblings on this replica, as well as its
  *     context
+ * @param attempt the client's attempt, or null
  */
 public record CoordinatedWrite(
         @Nullable CausalContext context,
@@ -43,7 +45,8 @@ public record CoordinatedWrite(
         boolean lastWriteWins,
         CausalContext prunedContext,
         long clusterMillis,
-        boolean overwrites)
+        boolean overwrites,
+        @Nullable Attempt attempt)
         implements Update {
 
     /**
@@ -70,7 +73,8 @@ public record CoordinatedWrite(
                 lastWriteWins,
                 CausalContext.EMPTY,
                 Value.NO_TIME,
-                false);
+                false,
+                null);
     }
 
     /** Creates a write for a bucket that keeps siblings. */
@@ -91,11 +95,26 @@ public record CoordinatedWrite(
             return Change.WrongType.WRONG_TYPE;
         }
         CausalContext superseded = supersededContext(existing);
+        if (attempt != null) {
+            CausalContext known = existing.context().join(superseded);
+            if (attempt.isCancelledIn(known)) {
+                return Change.Cancelled.CANCELLED;
+            }
+            CausalContext cancellation = attempt.cancellationFor(known);
+            existing = existing.withCancellation(cancellation);
+            superseded = supersededContext(existing).join(cancellation);
+        }
         if (superseded.greatestCounterOf(dotSource.incarnation()) > dotSource.lastCounter()) {
             return new Change.UnissuedDot(dotSource.lastCounter());
         }
+        // A value that replaces an unseen one gets no tag, because cancelling it would lose both.
+        Attempt tag = lastWriteWins || overwrites ? null : attempt;
         if (!superseded.covers(existing.context())) {
-            existing = existing.withoutCopiesHiddenBy(value);
+            Siblings kept = existing.withoutCopiesHiddenBy(value);
+            if (tag != null && countUnseen(kept, superseded) < countUnseen(existing, superseded)) {
+                tag = null;
+            }
+            existing = kept;
         }
         Change.@Nullable WriteRejection rejection = checkLimits(existing, superseded);
         if (rejection != null) {
@@ -104,7 +123,8 @@ public record CoordinatedWrite(
         Dot dot = freshDot(current, dotSource);
         Siblings updated =
                 existing.write(
-                        superseded, new Sibling(dot, chooseTimestamp(current.siblings()), value));
+                        superseded,
+                        new Sibling(dot, chooseTimestamp(current.siblings()), value, 0, tag));
         boolean replacedAllSiblings = updated.values().size() == 1;
         CausalContext clientContext =
                 replacedAllSiblings ? updated.context() : boundedClientContext(superseded, dot);
@@ -128,6 +148,10 @@ public record CoordinatedWrite(
         return clientContext != null ? clientContext : defaultContext(existing);
     }
 
+    private static long countUnseen(Siblings siblings, CausalContext seen) {
+        return siblings.values().stream().filter(sibling -> !sibling.isCoveredBy(seen)).count();
+    }
+
     private long chooseTimestamp(Siblings existing) {
         Sibling latestSibling = lastWriteWins ? existing.lastWritten() : null;
         return latestSibling == null
@@ -147,7 +171,7 @@ public record CoordinatedWrite(
         int count = 1;
         long bytes = value.sizeBytes();
         for (Sibling sibling : existing.values()) {
-            if (!superseded.covers(sibling.dot())) {
+            if (!sibling.isCoveredBy(superseded)) {
                 count++;
                 bytes += sibling.value().sizeBytes();
             }
@@ -235,7 +259,7 @@ public record CoordinatedWrite(
                 return new Change.UnissuedDot(dotSource.lastCounter());
             }
             for (Sibling sibling : existing.visibleAt(clusterMillis, false).values()) {
-                if (!sibling.isTombstone() && !context.covers(sibling.dot())) {
+                if (!sibling.isTombstone() && !sibling.isCoveredBy(context)) {
                     return new Change.TooManySiblings(values.size());
                 }
             }

@@ -7,6 +7,7 @@ import coterie.storage.map.IdSpace;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Actor;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
 import coterie.storage.version.EntryCounts;
@@ -47,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxSingleIds how many ids get entries of their own before {@link IdBlock}s are used, or
  *     {@link #NO_BLOCKS}. Blocks are a last resort, because an increment revives its whole block
  *     after a concurrent removal
+ * @param attempt the client's attempt, or null. It must be null for an increment
  */
 public record MapWrite(
         MapUpdate update,
@@ -57,7 +59,8 @@ public record MapWrite(
         int replicaCount,
         long clusterMillis,
         long idMillis,
-        int maxSingleIds)
+        int maxSingleIds,
+        @Nullable Attempt attempt)
         implements Update {
 
     /** For a cluster in which some member cannot read blocks. */
@@ -92,7 +95,8 @@ public record MapWrite(
                 replicaCount,
                 clusterMillis,
                 clusterMillis,
-                maxSingleIds);
+                maxSingleIds,
+                null);
     }
 
     public IdSpace idSpace() {
@@ -105,7 +109,7 @@ public record MapWrite(
     }
 
     /** An entry that has no dot yet. */
-    private record Draft(MapEntry entry, long timestampMillis) {}
+    private record Draft(MapEntry entry, long timestampMillis, @Nullable Attempt tag) {}
 
     /** An increment with a request id. */
     private static final class IdIncrement {
@@ -137,6 +141,16 @@ public record MapWrite(
                 readSiblings.context().isEmpty()
                         ? current.siblings()
                         : current.siblings().merge(readSiblings);
+        if (attempt != null) {
+            if (attempt.isCancelledIn(merged.context())) {
+                return Change.Cancelled.CANCELLED;
+            }
+            CausalContext cancellation = attempt.cancellationFor(merged.context());
+            if (cancellation.greatestCounterOf(dotSource.incarnation()) > dotSource.lastCounter()) {
+                return new Change.UnissuedDot(dotSource.lastCounter());
+            }
+            merged = merged.withCancellation(cancellation);
+        }
         Siblings existing = merged.withoutExpired(clusterMillis);
         StoredRecord record = current instanceof RecordLookup.Found found ? found.record() : null;
         Actor actor = record == null ? null : record.actor();
@@ -254,6 +268,12 @@ public record MapWrite(
         }
 
         private boolean supersedes(Sibling sibling, MapEntry entry) {
+            if (attempt != null && (context == null || !sibling.isCoveredBy(context))) {
+                // Cancelling the new entry would lose this one too, which the client has not seen.
+                drafts.computeIfPresent(
+                        entry.identity(),
+                        (_, draft) -> new Draft(draft.entry(), draft.timestampMillis(), null));
+            }
             boolean isRemoved =
                     cleared.contains(entry.field()) || removed.contains(entry.identity());
             return (isRemoved && wasObserved(sibling))
@@ -323,6 +343,7 @@ public record MapWrite(
                     existing.isLargeMap()
                                     && updated.isLargeMap()
                                     && !removesFoldedTotal()
+                                    && !isResend()
                                     && existing.values().size() == base.siblings().values().size()
                             ? patch
                             : null);
@@ -352,12 +373,18 @@ public record MapWrite(
             return superseded.stream().anyMatch(sibling -> sibling.value().revision() > 0);
         }
 
+        /** A patch would wait at the other replicas for the cancellation, which it builds on. */
+        private boolean isResend() {
+            return attempt != null && attempt.number() > 1;
+        }
+
         private Sibling toSibling(Draft draft, Dot dot) {
             MapEntry entry = draft.entry();
             IdIncrement increment =
                     usesBlocks && entry.hasRequestId() ? idIncrements.get(entry.field()) : null;
             if (increment == null) {
-                return new Sibling(dot, writeTime(draft.timestampMillis()), entry.toContent());
+                return new Sibling(
+                        dot, writeTime(draft.timestampMillis()), entry.toContent(), 0, draft.tag());
             }
             IdBlock block =
                     increment.openBlock == null
@@ -377,8 +404,8 @@ public record MapWrite(
                     entry.identity(),
                     new Draft(
                             entry,
-                            Math.max(
-                                    minMillis, entry.hasRequestId() ? idMillis : writtenAtMillis)));
+                            Math.max(minMillis, entry.hasRequestId() ? idMillis : writtenAtMillis),
+                            attempt));
         }
         return drafts;
     }
@@ -414,7 +441,9 @@ public record MapWrite(
                 if (!entry.isRunningTotal() || !sibling.dot().actor().equals(activeActor)) {
                     return false;
                 }
-                drafts.put(identity, new Draft(draft.entry().plus(entry), draft.timestampMillis()));
+                drafts.put(
+                        identity,
+                        new Draft(draft.entry().plus(entry), draft.timestampMillis(), null));
             }
             case REGISTER ->
                     drafts.put(
@@ -423,7 +452,8 @@ public record MapWrite(
                                     draft.entry(),
                                     Math.max(
                                             draft.timestampMillis(),
-                                            HybridClock.after(sibling.writtenAtMillis()))));
+                                            HybridClock.after(sibling.writtenAtMillis())),
+                                    draft.tag()));
             case SET, FLAG -> {}
         }
         return true;

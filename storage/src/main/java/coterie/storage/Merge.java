@@ -85,7 +85,7 @@ public record Merge(ReplicatedRecord record, boolean coversAllPrimaries) impleme
             return new Change.Store(
                     new StoredRecord(
                             updated, merged.replicaCount(), dot.actor(), merged.verified()),
-                    updated.values().stream().allMatch(sibling -> seen.covers(sibling.dot()))
+                    updated.values().stream().allMatch(sibling -> sibling.isCoveredBy(seen))
                             ? updated.context()
                             : seen.withSingleDot(dot));
         }

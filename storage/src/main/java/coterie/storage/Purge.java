@@ -62,10 +62,13 @@ public record Purge(ExpectedVersion expected, CausalContext prunableEntries) imp
                         pruned.context());
     }
 
-    /** Whether the record has at least one tombstone and no live value. */
+    /**
+     * Whether the record was written, and has no live value. Cancellations can leave it without any
+     * sibling.
+     */
     public static boolean hasOnlyTombstones(StoredRecord record) {
         Siblings siblings = record.siblings();
-        return siblings.isAbsent() && !siblings.values().isEmpty();
+        return siblings.isAbsent() && !siblings.context().isEmpty();
     }
 
     /**

@@ -99,7 +99,8 @@ class MapExpiryTest {
                         3,
                         NOW_MILLIS,
                         LATER,
-                        maxSingleIds));
+                        maxSingleIds,
+                        null));
 
         assertThat(a.siblings().visibleAt(SOON, false).values()).isEmpty();
     }
@@ -117,7 +118,8 @@ class MapExpiryTest {
                         3,
                         b.clusterMillis,
                         b.clusterMillis,
-                        256));
+                        256,
+                        null));
     }
 
     @ParameterizedTest
@@ -161,7 +163,8 @@ class MapExpiryTest {
                         3,
                         NOW_MILLIS,
                         LATER,
-                        256));
+                        256,
+                        null));
         a.clusterMillis = Value.NO_TIME;
         a.wallMillis = LATER;
         a.update(enabling("c"));

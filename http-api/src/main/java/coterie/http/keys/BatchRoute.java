@@ -20,9 +20,11 @@ import coterie.storage.version.Value;
 import io.vertx.core.http.HttpHeaders;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +63,7 @@ public record BatchRoute(
                                             .map(batch::parse)
                                             .toList(),
                             requests -> {
-                                requests.forEach(batch::add);
+                                batch.addAll(requests);
                                 batch.run(timeoutNanos, isNdjson, body);
                             });
                 });
@@ -113,6 +115,12 @@ public record BatchRoute(
         private final Map<OptionsCacheKey, RequestHeaders> optionsCache = new HashMap<>();
         private @Nullable Subrequests<KeyResult> subrequests;
 
+        /**
+         * The writes of these keys ignore the attempt, because resending one would cancel the
+         * others.
+         */
+        private final Set<Key> repeatedKeys = new HashSet<>();
+
         Batch(BatchRoute route, HttpExchange exchange) {
             this.route = route;
             this.exchange = exchange;
@@ -148,7 +156,21 @@ public record BatchRoute(
             }
         }
 
-        void add(Parsed request) {
+        void addAll(List<Parsed> requests) {
+            if (exchange.headers().contains(RequestHeaders.ATTEMPT)) {
+                Set<Key> written = HashSet.newHashSet(requests.size());
+                for (Parsed request : requests) {
+                    if (request.operation() != ApiOperation.GET
+                            && request.key() != null
+                            && !written.add(request.key())) {
+                        repeatedKeys.add(request.key());
+                    }
+                }
+            }
+            requests.forEach(this::add);
+        }
+
+        private void add(Parsed request) {
             Action action;
             try {
                 action = request.action().get();
@@ -180,7 +202,9 @@ public record BatchRoute(
                 ContextTokens.@Nullable ClientContext context,
                 KeyWrite write,
                 @Nullable Boolean overwrite) {
-            RequestHeaders options = authorizeAndGetOptions(key, isRead).withOverwrite(overwrite);
+            RequestHeaders requested = authorizeAndGetOptions(key, isRead).withOverwrite(overwrite);
+            RequestHeaders options =
+                    repeatedKeys.contains(key) ? requested.withoutAttempt() : requested;
             return isRead
                     ? (timeoutNanos, listener) ->
                             route.keyOperations()

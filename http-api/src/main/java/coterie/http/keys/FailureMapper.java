@@ -200,6 +200,12 @@ final class FailureMapper {
                                             + SIBLING_ADVICE)
                             .with("limit", tooLarge.limitBytes());
 
+            case Change.Cancelled _ ->
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "a later attempt of this write to '"
+                                    + key
+                                    + "' has cancelled it; each new write needs a new id in Coterie-Attempt");
             case Change.UnissuedDot _ ->
                     Problem.badRequest(
                             "Coterie-Context covers writes that the coordinating replica never"

@@ -11,9 +11,11 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOptions;
 import coterie.replication.membership.ClusterView;
 import coterie.storage.StoredRecord;
+import coterie.storage.version.Attempt;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
 import java.math.BigInteger;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +51,9 @@ public record RequestHeaders(
     public static final CharSequence OVERWRITE = HttpHeaders.createOptimized("Coterie-Overwrite");
     public static final CharSequence OVERLAP = HttpHeaders.createOptimized("Coterie-Overlap");
     public static final CharSequence SIBLINGS = HttpHeaders.createOptimized("Coterie-Siblings");
+    public static final CharSequence ATTEMPT = HttpHeaders.createOptimized("Coterie-Attempt");
+
+    private static final int ATTEMPT_ID_DIGITS = 16;
 
     RequestHeaders(
             @Nullable Integer n,
@@ -72,7 +77,36 @@ public record RequestHeaders(
             r = null;
         }
         return with(
-                new WriteOptions(n, requiredReplicas, kind, r, parseBoolean(headers, OVERWRITE)));
+                new WriteOptions(
+                        n,
+                        requiredReplicas,
+                        kind,
+                        r,
+                        parseBoolean(headers, OVERWRITE),
+                        parseAttempt(HeaderValues.singleValue(headers, ATTEMPT))));
+    }
+
+    private static @Nullable Attempt parseAttempt(@Nullable String text) {
+        if (text == null) {
+            return null;
+        }
+        try {
+            if (text.indexOf('.') == ATTEMPT_ID_DIGITS && text.indexOf('+') < 0) {
+                return new Attempt(
+                        HexFormat.fromHexDigitsToLong(text, 0, ATTEMPT_ID_DIGITS),
+                        Integer.parseInt(text, ATTEMPT_ID_DIGITS + 1, text.length(), 10));
+            }
+        } catch (IllegalArgumentException _) {
+            // The error below describes the whole format.
+        }
+        throw HeaderValues.invalidValue(
+                ATTEMPT,
+                text,
+                "16 hexadecimal digits, a dot, and a number from 1 to " + Integer.MAX_VALUE);
+    }
+
+    RequestHeaders withoutAttempt() {
+        return with(write.withAttempt(null));
     }
 
     RequestHeaders withOverwrite(@Nullable Boolean replaces) {

@@ -1,6 +1,8 @@
 package coterie.replication.api;
 
+import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
+import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
@@ -34,6 +36,18 @@ public sealed interface KeyWrite {
 
     default boolean isDelete() {
         return this instanceof Store(Tombstone _);
+    }
+
+    /**
+     * Whether it adds values that a resend can replace. An increment is part of a total, and has a
+     * request id instead.
+     */
+    default boolean canBeCancelled() {
+        return this instanceof Store(Content _)
+                || (this instanceof UpdateMap(MapUpdate update)
+                        && !update.added().isEmpty()
+                        && update.added().stream()
+                                .noneMatch(entry -> entry.kind() == MapEntry.Kind.COUNTER));
     }
 
     /** False if a full disk accepts the write. */

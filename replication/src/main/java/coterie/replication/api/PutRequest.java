@@ -40,7 +40,7 @@ public record PutRequest(
                 action,
                 context,
                 latestWriteMillis,
-                new WriteOptions(n, w, kind, null, null),
+                new WriteOptions(n, w, kind, null, null, null),
                 timeoutNanos,
                 trace);
     }
@@ -87,14 +87,12 @@ public record PutRequest(
     }
 
     public PutRequest withOverwrite(boolean replaces) {
+        return withOptions(options.withOverwrite(replaces));
+    }
+
+    public PutRequest withOptions(WriteOptions newOptions) {
         return new PutRequest(
-                key,
-                action,
-                context,
-                latestWriteMillis,
-                options.withOverwrite(replaces),
-                timeoutNanos,
-                trace);
+                key, action, context, latestWriteMillis, newOptions, timeoutNanos, trace);
     }
 
     /** The read that this write may need first. */

@@ -1,5 +1,6 @@
 package coterie.replication.api;
 
+import coterie.storage.version.Attempt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,15 +8,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param r the R of the read that decides what the write replaces
  * @param overwrite whether a put without a context replaces the key's values
+ * @param attempt lets a resend cancel the write, or null
  */
 public record WriteOptions(
         @Nullable Integer n,
         @Nullable ReplicaCount w,
         Quorum.@Nullable Kind kind,
         @Nullable ReplicaCount r,
-        @Nullable Boolean overwrite) {
+        @Nullable Boolean overwrite,
+        @Nullable Attempt attempt) {
 
-    public static final WriteOptions DEFAULT = new WriteOptions(null, null, null, null, null);
+    public static final WriteOptions DEFAULT = new WriteOptions(null, null, null, null, null, null);
 
     /** An R below 1 is ignored. */
     @Override
@@ -24,7 +27,11 @@ public record WriteOptions(
     }
 
     public WriteOptions withOverwrite(boolean replaces) {
-        return new WriteOptions(n, w, kind, r, replaces);
+        return new WriteOptions(n, w, kind, r, replaces, attempt);
+    }
+
+    public WriteOptions withAttempt(@Nullable Attempt newAttempt) {
+        return new WriteOptions(n, w, kind, r, overwrite, newAttempt);
     }
 
     /**
@@ -38,7 +45,8 @@ public record WriteOptions(
                 quorum.count(),
                 quorum.kind(),
                 named == null ? null : named.cappedAt(quorum.n()),
-                overwrites());
+                overwrites(),
+                attempt);
     }
 
     public boolean overwrites() {

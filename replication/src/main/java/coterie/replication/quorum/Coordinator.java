@@ -16,6 +16,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.repair.hint.HintWriter;
@@ -238,6 +239,10 @@ public final class Coordinator {
 
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
         WriteOptions options = request.options();
+        if (options.attempt() != null && !acceptsAttempt(request)) {
+            put(request.withOptions(options.withAttempt(null)), listener);
+            return;
+        }
         if (mustAwaitSessionSupport(options.kind())) {
             awaitSessionSupport(
                     request.timeoutNanos(),
@@ -267,6 +272,18 @@ public final class Coordinator {
                         trackedListener);
             }
         }
+    }
+
+    /**
+     * A write that replaces whatever it finds cannot be undone, and older releases cannot read
+     * tags.
+     */
+    private boolean acceptsAttempt(PutRequest request) {
+        BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
+        return request.action().canBeCancelled()
+                && bucket.conflict() == BucketProperties.Conflict.SIBLINGS
+                && !ReadBeforeWrite.replacesAll(request, bucket)
+                && shard.rings().metadata().supports(ClusterVersion.V0_7);
     }
 
     /** Executes a write that has been admitted, and needs no further read on this node. */

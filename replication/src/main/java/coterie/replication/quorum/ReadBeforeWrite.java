@@ -61,7 +61,7 @@ final class ReadBeforeWrite {
                 || (isSessionPut && (request.context() == null || isLastWriteWins(bucket)));
     }
 
-    private static boolean replacesAll(PutRequest request, BucketProperties bucket) {
+    static boolean replacesAll(PutRequest request, BucketProperties bucket) {
         return request.context() == null
                 && request.action() instanceof KeyWrite.Store
                 && (request.action().isDelete()
@@ -109,7 +109,7 @@ final class ReadBeforeWrite {
     private void supersede(ReadOutcome.Read read) {
         Siblings siblings = read.siblings();
         Sibling latest = siblings.lastWritten();
-        if (latest == null
+        if (siblings.context().isEmpty()
                 || !(request.options().overwrites()
                         || isLastWriteWins(bucket)
                         || siblings.isAbsent())) {
@@ -125,7 +125,7 @@ final class ReadBeforeWrite {
                                             request.context(), CausalContext.EMPTY));
             long latestMillis =
                     Math.max(
-                            latest.writtenAtMillis(),
+                            latest == null ? 0 : latest.writtenAtMillis(),
                             Objects.requireNonNullElse(request.latestWriteMillis(), 0L));
             write(
                     request.withContext(context, isLastWriteWins(bucket) ? latestMillis : null),

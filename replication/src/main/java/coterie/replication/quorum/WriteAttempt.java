@@ -143,7 +143,8 @@ final class WriteAttempt {
                 isLastWriteWins(),
                 coordinator.prunedEntries().forKey(request.key()),
                 shard.clusterClock().millis(),
-                request.options().overwrites());
+                request.options().overwrites(),
+                request.options().attempt());
     }
 
     /**
@@ -210,7 +211,8 @@ final class WriteAttempt {
                         shard.clusterClock().upperBoundMillis(),
                         shard.rings().metadata().supports(ClusterVersion.V0_4)
                                 ? MapUpdate.MAX_ENTRIES
-                                : MapWrite.NO_BLOCKS);
+                                : MapWrite.NO_BLOCKS,
+                        request.options().attempt());
         newOperation().onMismatch(this::catchUp).start(write, write.readSiblings());
     }
 

@@ -21,6 +21,7 @@ import coterie.storage.StoreWriteAsHint;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -191,6 +192,11 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     public void onApplied(Change change) {
         if (!(change instanceof Change.Store store)) {
             return;
+        }
+        Attempt attempt = request.options().attempt();
+        if (attempt != null
+                && !attempt.areEarlierCancelledIn(store.record().siblings().context())) {
+            shard().recordEvent(Event.CANCELLATION_OMITTED);
         }
         Sibling latestSibling = isLastWriteWins ? store.record().siblings().lastWritten() : null;
         if (latestSibling != null) {

@@ -74,6 +74,8 @@ public enum Event {
     /** A write was sent to a fallback after a replica failed or was slow. */
     WRITE_FELL_BACK,
     WRITE_COORDINATED_BY_FALLBACK,
+    /** A resend did not cancel its earlier attempts, because the key's context was full. */
+    CANCELLATION_OMITTED,
     /**
      * The coordinator stored a hint for a primary that did not acknowledge. Hints for primaries
      * already known to be unreachable are committed with the write, and are not counted.

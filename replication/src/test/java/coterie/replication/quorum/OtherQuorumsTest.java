@@ -115,7 +115,7 @@ class OtherQuorumsTest {
                         action,
                         null,
                         null,
-                        new WriteOptions(null, null, null, r, write == Write.OVERWRITE),
+                        new WriteOptions(null, null, null, r, write == Write.OVERWRITE, null),
                         TIMEOUT_NANOS,
                         null);
         return send(node, (store, listener) -> store.put(put, listener));

@@ -206,7 +206,8 @@ final class ExpiryInterceptor implements Interceptor {
                 write.lastWriteWins(),
                 write.prunedContext(),
                 clusterMillis,
-                write.overwrites());
+                write.overwrites(),
+                null);
     }
 
     private Siblings withTtlFromArrival(Siblings siblings) {

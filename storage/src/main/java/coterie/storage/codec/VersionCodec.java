@@ -4,6 +4,7 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.version.Actor;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.CompressedBlock;
 import coterie.storage.version.Content;
@@ -40,6 +41,9 @@ public final class VersionCodec {
 
     /** Precedes the revision and the value of a touched sibling. */
     private static final int TOUCHED = 6;
+
+    /** Precedes a sibling's tag, which comes before a touch's revision. */
+    private static final int TAGGED = 7;
 
     private VersionCodec() {}
 
@@ -245,6 +249,10 @@ public final class VersionCodec {
             Sibling sibling = siblings.values().get(i);
             encodeDot(out, sibling.dot(), actors);
             out.u64(sibling.writtenAtMillis());
+            if (sibling.tag() != null) {
+                out.u8(TAGGED);
+                encode(out, sibling.tag());
+            }
             if (sibling.isTouched()) {
                 out.u8(TOUCHED);
                 out.varint(sibling.touchRevision());
@@ -276,14 +284,35 @@ public final class VersionCodec {
     private static Sibling decodeSibling(Dot dot, Input in) throws MalformedException {
         long writtenAtMillis = in.u64();
         int kind = in.u8();
+        Attempt tag = null;
+        if (kind == TAGGED) {
+            tag = decodeAttempt(in);
+            kind = in.u8();
+        }
         if (kind != TOUCHED) {
-            return new Sibling(dot, writtenAtMillis, decodeValue(kind, in));
+            return new Sibling(dot, writtenAtMillis, decodeValue(kind, in), 0, tag);
         }
         long revision = in.varint();
         if (revision < 1) {
             throw new MalformedException("a touch's revision must be positive, but is " + revision);
         }
-        return new Sibling(dot, writtenAtMillis, decodeValue(in), revision);
+        return new Sibling(dot, writtenAtMillis, decodeValue(in), revision, tag);
+    }
+
+    /** Writes an attempt. */
+    public static void encode(Output out, Attempt attempt) {
+        out.u64(attempt.id());
+        out.varint(attempt.number());
+    }
+
+    /** Reads an attempt. */
+    public static Attempt decodeAttempt(Input in) throws MalformedException {
+        long id = in.u64();
+        long number = in.varint();
+        if (number < 1 || number > Integer.MAX_VALUE) {
+            throw new MalformedException("an attempt's number is out of range: " + number);
+        }
+        return new Attempt(id, (int) number);
     }
 
     /** Writes which siblings of a delta are omitted. */

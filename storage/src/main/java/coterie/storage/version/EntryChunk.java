@@ -3,6 +3,7 @@ package coterie.storage.version;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** An immutable run of one actor's entries in {@link PackedEntries}, stored column by column. */
 final class EntryChunk {
@@ -22,6 +23,20 @@ final class EntryChunk {
     final byte[] flags;
     final EntryCounts counts;
 
+    /** Null if no entry has a tag. */
+    private final @Nullable Tags tags;
+
+    /** The number of an entry without a tag is 0. */
+    private static final class Tags {
+        final long[] ids;
+        final int[] numbers;
+
+        Tags(int size) {
+            ids = new long[size];
+            numbers = new int[size];
+        }
+    }
+
     /** Packs map entries and tombstones that have one actor and are sorted by dot. */
     EntryChunk(List<Sibling> siblings) {
         int size = siblings.size();
@@ -32,6 +47,7 @@ final class EntryChunk {
         hashes = new int[size];
         flags = new byte[size];
         counts = EntryCounts.of(siblings);
+        Tags columns = null;
         for (int i = 0; i < size; i++) {
             Sibling sibling = siblings.get(i);
             counters[i] = sibling.dot().counter();
@@ -45,7 +61,14 @@ final class EntryChunk {
                 hashes[i] = EntryLayout.TOMBSTONE_HASH;
                 flags[i] = TOMBSTONE;
             }
+            Attempt tag = sibling.tag();
+            if (tag != null) {
+                columns = columns == null ? new Tags(size) : columns;
+                columns.ids[i] = tag.id();
+                columns.numbers[i] = tag.number();
+            }
         }
+        tags = columns;
     }
 
     int size() {
@@ -59,7 +82,12 @@ final class EntryChunk {
     }
 
     Sibling get(int index) {
-        return new Sibling(new Dot(actor, counters[index]), writtenAtMillis[index], value(index));
+        Attempt tag =
+                tags == null || tags.numbers[index] == 0
+                        ? null
+                        : new Attempt(tags.ids[index], tags.numbers[index]);
+        return new Sibling(
+                new Dot(actor, counters[index]), writtenAtMillis[index], value(index), 0, tag);
     }
 
     List<Sibling> unpack() {

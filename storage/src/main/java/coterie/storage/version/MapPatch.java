@@ -51,7 +51,7 @@ public record MapPatch(CausalContext baseContext, List<Dot> removed, Siblings ad
         List<Sibling> notSuperseded = new ArrayList<>(added.values().size());
         for (Sibling sibling : added.values()) {
             // A known dot is kept too, so that the merge detects one that was issued twice.
-            if (!local.context().covers(sibling.dot()) || hasDotOf(local, sibling)) {
+            if (!sibling.isCoveredBy(local.context()) || hasDotOf(local, sibling)) {
                 notSuperseded.add(sibling);
             }
         }

@@ -1,6 +1,7 @@
 package coterie.storage.version;
 
 import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One of the concurrent values of a key.
@@ -11,8 +12,10 @@ import java.util.Comparator;
  *     and decides which sibling a read returns
  * @param value the written value
  * @param touchRevision 0 until a touch changes the value's expiry; see {@link #touched}
+ * @param tag the attempt that wrote it, or null if no resend may cancel it. It never changes
  */
-public record Sibling(Dot dot, long writtenAtMillis, Value value, long touchRevision) {
+public record Sibling(
+        Dot dot, long writtenAtMillis, Value value, long touchRevision, @Nullable Attempt tag) {
 
     /** Of two touches of one value, the greater wins. */
     static final Comparator<Sibling> TOUCH_ORDER =
@@ -20,7 +23,12 @@ public record Sibling(Dot dot, long writtenAtMillis, Value value, long touchRevi
                     .thenComparingLong(sibling -> sibling.value().expiresAtMillis());
 
     public Sibling(Dot dot, long writtenAtMillis, Value value) {
-        this(dot, writtenAtMillis, value, 0);
+        this(dot, writtenAtMillis, value, 0, null);
+    }
+
+    /** Whether the context covers this write, or cancels its attempt. */
+    public boolean isCoveredBy(CausalContext context) {
+        return context.covers(dot) || (tag != null && tag.isCancelledIn(context));
     }
 
     public boolean isTouched() {
@@ -50,7 +58,8 @@ public record Sibling(Dot dot, long writtenAtMillis, Value value, long touchRevi
                 dot,
                 writtenAtMillis,
                 ((Content) value).expiringAt(expiresAtMillis),
-                touchRevision + Math.max(1, addedMillis));
+                touchRevision + Math.max(1, addedMillis),
+                tag);
     }
 
     public boolean isTombstone() {
@@ -60,6 +69,6 @@ public record Sibling(Dot dot, long writtenAtMillis, Value value, long touchRevi
     /** The tombstone that replaces this sibling's value after its expiry. */
     Sibling toExpiredTombstone() {
         return new Sibling(
-                dot, writtenAtMillis, new Tombstone(value.expiresAtMillis()), touchRevision);
+                dot, writtenAtMillis, new Tombstone(value.expiresAtMillis()), touchRevision, tag);
     }
 }

@@ -108,7 +108,7 @@ public final class Siblings {
         List<Sibling> newValues = new ArrayList<>(values.size() + 1);
         int insertIndex = 0;
         for (Sibling sibling : values) {
-            if (!clientContext.covers(sibling.dot())) {
+            if (!sibling.isCoveredBy(clientContext)) {
                 newValues.add(sibling);
                 insertIndex += sibling.dot().compareTo(dot) < 0 ? 1 : 0;
             }
@@ -119,7 +119,7 @@ public final class Siblings {
 
     private boolean isSupersededBy(CausalContext other) {
         for (int i = 0; i < values.size(); i++) {
-            if (!other.covers(values.get(i).dot())) {
+            if (!values.get(i).isCoveredBy(other)) {
                 return false;
             }
         }
@@ -128,8 +128,7 @@ public final class Siblings {
 
     /**
      * Merges the states of two replicas. A sibling that both have is kept. A sibling that only one
-     * has is kept unless the other's context covers its dot, which means that it was superseded
-     * there.
+     * has is kept unless the other's context covers it, which means that it was superseded there.
      *
      * @throws DivergedException if the contexts are equal but the siblings differ (apart from
      *     counter totals and expiring values), or if one dot has two values; neither can happen in
@@ -148,6 +147,14 @@ public final class Siblings {
                     PackedEntries.edit(values, dotsOf(difference.onlyHere()), merged.values));
         }
         return isReplacedBy(other) ? other : mergeEach(other);
+    }
+
+    /**
+     * Merges a {@linkplain Attempt#cancellationFor cancellation}. The result may be stored only
+     * with the resent value.
+     */
+    public Siblings withCancellation(CausalContext cancellation) {
+        return context.covers(cancellation) ? this : merge(new Siblings(cancellation, List.of()));
     }
 
     /** The usual case at a replica: a single new value has superseded everything here. */
@@ -245,7 +252,7 @@ public final class Siblings {
 
     private static void addUnlessCovered(
             List<Sibling> merged, Sibling sibling, CausalContext otherContext) {
-        if (!otherContext.covers(sibling.dot())) {
+        if (!sibling.isCoveredBy(otherContext)) {
             merged.add(sibling);
         }
     }

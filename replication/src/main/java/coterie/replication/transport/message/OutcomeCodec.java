@@ -41,6 +41,7 @@ final class OutcomeCodec {
     private static final int NO_LEASE = 11;
     private static final int CONTENDED = 12;
     private static final int WRONG_TYPE = 13;
+    private static final int CANCELLED = 14;
 
     private static final int PRESENT = 1;
     private static final int MIN_TARGET_BYTES = 3;
@@ -86,6 +87,7 @@ final class OutcomeCodec {
                 out.u64(rejected.limitBytes());
             }
             case Change.WrongType _ -> out.u8(WRONG_TYPE);
+            case Change.Cancelled _ -> out.u8(CANCELLED);
             case Change.UnissuedDot rejected -> {
                 out.u8(UNKNOWN_DOTS);
                 out.u64(rejected.lastIssued());
@@ -173,6 +175,7 @@ final class OutcomeCodec {
                     new WriteOutcome.Rejected(new Change.SiblingsTooLarge(in.u64()));
             case UNKNOWN_DOTS -> new WriteOutcome.Rejected(new Change.UnissuedDot(in.u64()));
             case WRONG_TYPE -> new WriteOutcome.Rejected(Change.WrongType.WRONG_TYPE);
+            case CANCELLED -> new WriteOutcome.Rejected(Change.Cancelled.CANCELLED);
             case QUORUM_NOT_MET -> readQuorumNotMet(in);
             case INVALID_QUORUM -> readInvalidQuorum(in);
             case OVERLOADED -> Failure.Overloaded.OVERLOADED;

@@ -17,6 +17,7 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.MapPatch;
 import coterie.storage.version.SiblingsDelta;
@@ -235,6 +236,10 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         private static final int OVERWRITES = 64;
         private static final int MAY_REFUSE = 128;
 
+        // The flags of the optional tail.
+        private static final int WITH_R = 1;
+        private static final int WITH_ATTEMPT = 2;
+
         public ForwardWrite {
             options = options.resolvedAs(quorum);
         }
@@ -298,16 +303,20 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             List<ExtraQuorum> extras =
                     quorum.kind() == Quorum.Kind.SESSION ? List.of() : quorum.extras();
             ReplicaCount r = options.r();
-            if (!extras.isEmpty() || r != null) {
+            Attempt attempt = options.attempt();
+            if (!extras.isEmpty() || r != null || attempt != null) {
                 out.u8(extras.size());
                 for (ExtraQuorum extra : extras) {
                     out.u8(extra.n());
                     MessageFields.putQuorumSize(out, extra.count());
                     out.u8(extra.isRequired() ? 1 : 0);
                 }
-                out.u8(r == null ? 0 : 1);
+                out.u8((r != null ? WITH_R : 0) | (attempt != null ? WITH_ATTEMPT : 0));
                 if (r != null) {
                     MessageFields.putQuorumSize(out, r);
+                }
+                if (attempt != null) {
+                    VersionCodec.encode(out, attempt);
                 }
             }
         }
@@ -332,6 +341,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                                     .withMajoritiesOf(new ReplicationFactors(in.u16()));
             int refuseAfterMillis = (flags & MAY_REFUSE) != 0 ? in.u16() : 0;
             ReplicaCount r = null;
+            Attempt attempt = null;
             if (in.remaining() > 0) {
                 for (int remaining = in.u8(); remaining > 0; remaining--) {
                     int earlierN = MessageFields.readReplicaCount(in);
@@ -342,7 +352,9 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                                                     MessageFields.readQuorumSize(in, earlierN))
                                             .requiredIf(in.u8() != 0));
                 }
-                r = in.u8() == 0 ? null : MessageFields.readQuorumSize(in, n);
+                int tailFlags = in.u8();
+                r = (tailFlags & WITH_R) != 0 ? MessageFields.readQuorumSize(in, n) : null;
+                attempt = (tailFlags & WITH_ATTEMPT) != 0 ? VersionCodec.decodeAttempt(in) : null;
             }
             return new ForwardWrite(
                     id,
@@ -354,7 +366,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     quorum,
                     timeoutMillis,
                     (flags & TRACED) != 0,
-                    new WriteOptions(n, count, kind, r, (flags & OVERWRITES) != 0),
+                    new WriteOptions(n, count, kind, r, (flags & OVERWRITES) != 0, attempt),
                     refuseAfterMillis);
         }
     }

@@ -33,6 +33,7 @@ import coterie.storage.ReplicatedRecord;
 import coterie.storage.Stamp;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Actor;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
@@ -420,6 +421,11 @@ final class MessageExamples {
     /** Always has an R, so that the message has all its optional fields. */
     private static WriteOptions writeOptions(int replicaCount, SplittableGenerator random) {
         return new WriteOptions(
-                null, null, null, quorumSize(replicaCount, random), random.nextBoolean());
+                null,
+                null,
+                null,
+                quorumSize(replicaCount, random),
+                random.nextBoolean(),
+                replicaCount % 2 == 0 ? null : new Attempt(-replicaCount, 100 * replicaCount));
     }
 }
