@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import static coterie.simulator.cluster.PlainSender.NO_RESPONSE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.replication.api.GetRequest;
@@ -14,7 +15,6 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.quorum.PrefixDelete;
 import coterie.ring.Key;
@@ -24,6 +24,7 @@ import coterie.ring.Target;
 import coterie.simulator.cluster.PlainOracle.Check;
 import coterie.simulator.cluster.PlainOracle.Violated;
 import coterie.simulator.cluster.PlainRequest.Setting;
+import coterie.simulator.cluster.PlainSender.Response;
 import coterie.simulator.cluster.PlainWrite.Intent;
 import coterie.simulator.cluster.PlainWrite.Kind;
 import coterie.storage.KeyRange;
@@ -38,7 +39,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -56,11 +56,6 @@ final class PlainClient {
     private static final long TIMEOUT_NANOS = 1_500 * Scenario.MILLIS;
     private static final long STALE_NANOS = 1_000 * Scenario.MILLIS;
 
-    /** Longer than a timeout on a node that is paused again and again. */
-    private static final long RESPONSE_LIMIT_MILLIS = 60_000;
-
-    private static final String NO_RESPONSE = "no response";
-
     /** A bug that the client plants by sending equivalent requests. */
     enum Fault {
         NONE,
@@ -68,18 +63,20 @@ final class PlainClient {
         LISTS_ONE_REPLICA,
         PREFIX_DELETE_READS_ONE_REPLICA,
         TOUCH_REWRITES_VALUE,
+        RESENDS_WITHOUT_ATTEMPT,
+        REUSES_ATTEMPT_ID,
 
         /** The operator plants this one, by ending each change of n or w at once. */
         FORGETS_EARLIER_N
     }
-
-    private record Response(PlainRequest request, Object outcome) {}
 
     private final PlainDraw draw;
     private final PlainTimeline timeline;
     private final PlainOracle oracle;
     private final SplittableRandom random;
     private final Fault fault;
+    private final PlainSender sender;
+    private final PlainResends resends;
     private final List<Key> keysInUse = new ArrayList<>();
     private int keyIndex;
     private int nameCount;
@@ -95,6 +92,14 @@ final class PlainClient {
         this.oracle = oracle;
         this.random = random;
         this.fault = fault;
+        this.sender = new PlainSender(timeline);
+        this.resends =
+                new PlainResends(
+                        draw,
+                        sender,
+                        oracle,
+                        fault == Fault.RESENDS_WITHOUT_ATTEMPT,
+                        fault == Fault.REUSES_ATTEMPT_ID);
     }
 
     void writeInitialKeys() {
@@ -224,19 +229,22 @@ final class PlainClient {
         };
     }
 
+    private static PutRequest toRequest(Intent intent) {
+        return new PutRequest(
+                intent.key(),
+                action(intent),
+                null,
+                null,
+                null,
+                intent.lowersW() ? ReplicaCount.Symbolic.ONE : null,
+                null,
+                TIMEOUT_NANOS,
+                null);
+    }
+
     private Supplier<Response> sendWrite(SimulatedProcess process, Intent intent) {
-        PutRequest put =
-                new PutRequest(
-                        intent.key(),
-                        action(intent),
-                        null,
-                        null,
-                        null,
-                        intent.lowersW() ? ReplicaCount.Symbolic.ONE : null,
-                        null,
-                        TIMEOUT_NANOS,
-                        null);
-        return send(
+        PutRequest put = toRequest(intent);
+        return sender.send(
                 process,
                 intent.key().bucket(),
                 null,
@@ -283,41 +291,62 @@ final class PlainClient {
 
     private void write(SimulatedProcess process, Key key, Kind kind) {
         Intent intent = drawIntent(process, key, kind);
+        if (resends.takes(process, kind)) {
+            writeWithResends(process, intent);
+            return;
+        }
         Response response = sendWrite(process, intent).get();
         recordWrite(intent, response, false);
         checkClaimedLoss(key, response);
         // A fallback cannot coordinate the update of a map.
-        if ((kind != Kind.ADD && kind != Kind.REMOVE) || response.request.hasVerifiedPrimary(key)) {
+        if ((kind != Kind.ADD && kind != Kind.REMOVE)
+                || response.request().hasVerifiedPrimary(key)) {
             oracle.checkAvailable(
                     key,
-                    response.request,
+                    response.request(),
                     setting ->
                             kind == Kind.TOUCH || kind == Kind.REMOVE
                                     ? Math.max(setting.r(), setting.w())
                                     : setting.w(),
-                    response.outcome);
+                    response.outcome());
         }
-        if (response.outcome instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)) {
-            checkRead(key, response.request, read);
+        if (response.outcome() instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)) {
+            checkRead(key, response.request(), read);
             if (!read.siblings().isAbsent() && read.siblings().values().size() == 1) {
                 throw new Violated(Check.AVAILABLE, key, "was not touched");
             }
         }
     }
 
+    /**
+     * Like the real clients, it reads for an overwrite, so that every attempt has the same context.
+     * That read may miss values.
+     */
+    private void writeWithResends(SimulatedProcess process, Intent intent) {
+        PutRequest put = toRequest(intent);
+        if (intent.kind() == Kind.OVERWRITE) {
+            if (!(get(process, intent.key(), null, null).outcome()
+                    instanceof ReadOutcome.Read read)) {
+                return;
+            }
+            put = put.withContext(read.siblings().context(), null);
+        }
+        recordWrite(intent, resends.write(process, put), intent.kind() == Kind.OVERWRITE);
+    }
+
     private void recordWrite(Intent intent, Response response, boolean isPartial) {
-        log(intent.key(), intent, response);
-        switch (response.outcome) {
+        sender.log(intent.key(), intent, response);
+        switch (response.outcome()) {
             case WriteOutcome.Written written ->
                     oracle.recordWrite(
                             intent,
-                            response.request,
+                            response.request(),
                             written.receipt(),
                             isPartial || written.isPartial());
             case WriteOutcome.Rejected rejected ->
                     throw new Violated(Check.AVAILABLE, intent.key(), "got " + rejected);
             case WriteOutcome outcome when ResponseChecker.meansNotApplied(outcome) -> {}
-            default -> oracle.recordWrite(intent, response.request, null, false);
+            default -> oracle.recordWrite(intent, response.request(), null, false);
         }
     }
 
@@ -328,8 +357,8 @@ final class PlainClient {
         timeline.advance(random.nextLong(5));
         write(writer, key, random.nextBoolean() ? Kind.OVERWRITE : Kind.DELETE);
         Response response = pending.get();
-        log(key, "concurrent " + touch, response);
-        oracle.recordWrite(touch, response.request, null, false);
+        sender.log(key, "concurrent " + touch, response);
+        oracle.recordWrite(touch, response.request(), null, false);
     }
 
     private Response get(
@@ -339,21 +368,21 @@ final class PlainClient {
             Quorum.@Nullable Kind kind) {
         GetRequest get = new GetRequest(key, null, null, r, kind, TIMEOUT_NANOS);
         Response response =
-                send(
+                sender.send(
                                 process,
                                 key.bucket(),
                                 kind,
                                 (store, listener) -> store.get(get, listener::accept))
                         .get();
-        log(key, kind == null ? "GET" : kind + " GET", response);
+        sender.log(key, kind == null ? "GET" : kind + " GET", response);
         checkClaimedLoss(key, response);
         return response;
     }
 
     private void checkClaimedLoss(Key key, Response response) {
         oracle.checkClaimedLoss(
-                response.request,
-                response.outcome,
+                response.request(),
+                response.outcome(),
                 List.of(key),
                 List.of(oracle.losses.partitionOf(key)));
     }
@@ -361,9 +390,9 @@ final class PlainClient {
     private void read(SimulatedProcess process, Key key) {
         Response response =
                 get(process, key, null, random.nextInt(3) == 0 ? Quorum.Kind.STRICT : null);
-        oracle.checkAvailable(key, response.request, Setting::r, response.outcome);
-        if (response.outcome instanceof ReadOutcome.Read read) {
-            checkRead(key, response.request, read);
+        oracle.checkAvailable(key, response.request(), Setting::r, response.outcome());
+        if (response.outcome() instanceof ReadOutcome.Read read) {
+            checkRead(key, response.request(), read);
         }
     }
 
@@ -373,8 +402,8 @@ final class PlainClient {
             return;
         }
         Response response = get(process, key, ReplicaCount.Symbolic.ALL, Quorum.Kind.STRICT);
-        if (response.outcome instanceof ReadOutcome.Read read) {
-            oracle.checkReadOfAll(key, response.request, read.siblings());
+        if (response.outcome() instanceof ReadOutcome.Read read) {
+            oracle.checkReadOfAll(key, response.request(), read.siblings());
         }
     }
 
@@ -392,7 +421,7 @@ final class PlainClient {
             read(anyProcess(), key);
             readAllReplicas(anyProcess(), key);
             if (oracle.awaitsReport(key)) {
-                Object outcome = get(anyProcess(), key, ReplicaCount.Symbolic.ALL, null).outcome;
+                Object outcome = get(anyProcess(), key, ReplicaCount.Symbolic.ALL, null).outcome();
                 oracle.checkRestored(
                         key,
                         outcome instanceof ReadOutcome.Read read ? read.siblings() : Siblings.NONE);
@@ -413,10 +442,10 @@ final class PlainClient {
     void readAfterHealing(Key key) {
         for (ReplicaCount r : Arrays.asList(null, ReplicaCount.Symbolic.ALL)) {
             Response response = get(anyProcess(), key, r, null);
-            if (!(response.outcome instanceof ReadOutcome.Read read)) {
-                throw new Violated(Check.HEALED, key, "got " + response.outcome);
+            if (!(response.outcome() instanceof ReadOutcome.Read read)) {
+                throw new Violated(Check.HEALED, key, "got " + response.outcome());
             }
-            oracle.checkHealed(key, response.request, read.siblings());
+            oracle.checkHealed(key, response.request(), read.siblings());
         }
     }
 
@@ -428,32 +457,32 @@ final class PlainClient {
         RangeRequest range =
                 new RangeRequest(keys, PAGE_KEYS, RangeRequest.MAX_BYTES, null, TIMEOUT_NANOS);
         Response response =
-                send(
+                sender.send(
                                 process,
                                 bucket,
                                 null,
                                 (store, listener) -> store.range(range, listener::accept))
                         .get();
         oracle.checkClaimedLoss(
-                response.request,
-                response.outcome,
+                response.request(),
+                response.outcome(),
                 keysOfPage(bucket, keys.prefix(), null, null).stream()
                         .filter(key -> partitioner.of(key).equals(keys.partition()))
                         .toList(),
                 List.of(keys.partition()));
-        if (response.outcome instanceof RangeOutcome.Page page && !page.coverage().isPartial()) {
+        if (response.outcome() instanceof RangeOutcome.Page page && !page.coverage().isPartial()) {
             Map<Key, ReadOutcome.Read> reads = new TreeMap<>();
             page.entries().forEach(entry -> reads.put(entry.key(), entry.ordinaryValue()));
             for (Key key : keysOfPage(bucket, keys.prefix(), null, page.next())) {
                 if (partitioner.of(key).equals(keys.partition())) {
                     ReadOutcome.Read read = reads.get(key);
-                    log(
+                    sender.log(
                             key,
                             "range read",
-                            new Response(response.request, read == null ? "absent" : read));
+                            new Response(response.request(), read == null ? "absent" : read));
                     oracle.checkRead(
                             key,
-                            response.request,
+                            response.request(),
                             read == null ? Siblings.NONE : read.siblings(),
                             false);
                 }
@@ -472,7 +501,7 @@ final class PlainClient {
     }
 
     private void checkListed(Key key, PlainRequest request, boolean isListed) {
-        log(key, "listing", new Response(request, isListed ? "present" : "absent"));
+        sender.log(key, "listing", new Response(request, isListed ? "present" : "absent"));
         oracle.checkListed(key, request, isListed);
     }
 
@@ -487,22 +516,22 @@ final class PlainClient {
             ListRequest list =
                     new ListRequest(bucket, new byte[0], after, PAGE_KEYS, r, null, TIMEOUT_NANOS);
             Response response =
-                    send(
+                    sender.send(
                                     process,
                                     bucket,
                                     null,
                                     (store, listener) -> store.list(list, listener::accept))
                             .get();
             oracle.checkClaimedLoss(
-                    response.request,
-                    response.outcome,
+                    response.request(),
+                    response.outcome(),
                     List.of(),
                     timeline.cluster.partitioner().all());
-            if (!(response.outcome instanceof ListOutcome.Listed page) || page.isPartial()) {
+            if (!(response.outcome() instanceof ListOutcome.Listed page) || page.isPartial()) {
                 return;
             }
             for (Key key : keysOfPage(bucket, list.prefix(), after, page.next())) {
-                checkListed(key, response.request, contains(page, key));
+                checkListed(key, response.request(), contains(page, key));
             }
             after = page.next();
         } while (after != null);
@@ -521,15 +550,19 @@ final class PlainClient {
             PrefixDelete delete =
                     new PrefixDelete.Ordinary(store, process.node(), timeline::now, list, null);
             Response listing =
-                    send(process, bucket, null, (_, listener) -> delete.list(listener::accept))
+                    sender.send(
+                                    process,
+                                    bucket,
+                                    null,
+                                    (_, listener) -> delete.list(listener::accept))
                             .get();
-            if (!(listing.outcome instanceof ListOutcome.Listed page)) {
+            if (!(listing.outcome() instanceof ListOutcome.Listed page)) {
                 return;
             }
             for (Key key : keysOfPage(bucket, prefix, after, page.next())) {
                 Response response =
                         contains(page, key)
-                                ? send(
+                                ? sender.send(
                                                 process,
                                                 bucket,
                                                 null,
@@ -541,19 +574,19 @@ final class PlainClient {
                                                                 listener::accept))
                                         .get()
                                 : new Response(
-                                        listing.request,
+                                        listing.request(),
                                         new PrefixDelete.Done(false, page.coverage()));
-                log(key, "prefix delete", response);
+                sender.log(key, "prefix delete", response);
                 boolean isClean =
-                        response.outcome instanceof PrefixDelete.Done done
+                        response.outcome() instanceof PrefixDelete.Done done
                                 && !done.coverage().isPartial();
                 if (store.outcomes.containsKey(key)) {
                     recordWrite(
                             Intent.delete(key),
-                            new Response(response.request, store.outcomes.get(key)),
+                            new Response(response.request(), store.outcomes.get(key)),
                             !isClean);
                 } else if (isClean) {
-                    oracle.checkListed(key, response.request, false);
+                    oracle.checkListed(key, response.request(), false);
                 }
             }
             after = page.next();
@@ -599,66 +632,5 @@ final class PlainClient {
         public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
             store.range(request, listener);
         }
-    }
-
-    /** Starts a request. The supplier waits for its response. */
-    private Supplier<Response> send(
-            SimulatedProcess process,
-            String bucket,
-            Quorum.@Nullable Kind kind,
-            BiConsumer<KeyValueStore, Consumer<Object>> request) {
-        long startNanos = timeline.now();
-        ClusterMetadata known = process.node().metadata();
-        List<NodeId> verified =
-                timeline.cluster.processes().stream()
-                        .filter(other -> other.node().isVerified())
-                        .map(SimulatedProcess::self)
-                        .toList();
-        List<Object> outcomes = new ArrayList<>();
-        request.accept(process.node().ordinaryKeys(), outcomes::add);
-        return () -> {
-            if (!timeline.await(
-                    RESPONSE_LIMIT_MILLIS, () -> !outcomes.isEmpty() || !process.isAlive())) {
-                throw new Violated(Check.AVAILABLE, null, process.self() + " does not respond");
-            }
-            List<ClusterMetadata> states = new ArrayList<>(timeline.statesSince(startNanos));
-            states.addFirst(known);
-            boolean isOutdated =
-                    !timeline.isCalm(process.self(), startNanos)
-                            && !PlainTimeline.hasSameRingAndBucket(known, timeline.metadata());
-            return new Response(
-                    new PlainRequest(
-                            process.self(), bucket, startNanos, states, verified, isOutdated, kind),
-                    outcomes.isEmpty() ? NO_RESPONSE : outcomes.getFirst());
-        };
-    }
-
-    private void log(Key key, Object description, Response response) {
-        PlainRequest request = response.request;
-        timeline.record(
-                key,
-                () ->
-                        "  %s through %s%s since %s ms: %s"
-                                .formatted(
-                                        description,
-                                        request.isOutdated() ? "outdated " : "",
-                                        request.node(),
-                                        request.startNanos() / Scenario.MILLIS,
-                                        describe(response.outcome)));
-    }
-
-    private static String describe(Object outcome) {
-        return switch (outcome) {
-            case WriteOutcome.Written written ->
-                    (written.isPartial() ? "partial, " : "")
-                            + "written to "
-                            + written.receipt().replicas();
-            case WriteOutcome.NotTouched(ReadOutcome.Read read) -> describe(read);
-            case ReadOutcome.Read read ->
-                    PlainOracle.values(read.siblings()).keySet()
-                            + " from "
-                            + read.receipt().replicas();
-            default -> outcome.toString();
-        };
     }
 }

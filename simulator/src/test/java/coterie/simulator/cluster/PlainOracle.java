@@ -59,6 +59,10 @@ final class PlainOracle {
         NO_SILENT_LOSS,
         /** No report or response claims the loss of what an undamaged replica has. */
         NO_FALSE_LOSS,
+
+        /** No read returns two attempts of one write. */
+        ONE_ATTEMPT,
+
         /**
          * A replaced directory gets no lease and stops serving, and its successor stays a member.
          */
@@ -66,7 +70,10 @@ final class PlainOracle {
 
         /** Whether only the seeds with a certain fault reach it. */
         boolean isRare() {
-            return this == NO_SILENT_LOSS || this == NO_FALSE_LOSS || this == REPLACED;
+            return this == NO_SILENT_LOSS
+                    || this == NO_FALSE_LOSS
+                    || this == REPLACED
+                    || this == ONE_ATTEMPT;
         }
     }
 
@@ -107,6 +114,10 @@ final class PlainOracle {
     /** Counts only the checks that had to see their key's last write. */
     Map<Check, Integer> checkCounts() {
         return checkCounts;
+    }
+
+    void countResend() {
+        checkCounts.merge(Check.ONE_ATTEMPT, 1, Integer::sum);
     }
 
     List<PlainWrite> writes(Key key) {
@@ -165,6 +176,7 @@ final class PlainOracle {
             List<Setting> settings,
             Siblings found,
             boolean usedFallback) {
+        checkOneAttempt(key, found);
         boolean isSloppy = request.mayBeSloppy();
         boolean isChanging =
                 request.buckets().anyMatch(bucket -> bucket.quorumChange().isInProgress());
@@ -198,7 +210,16 @@ final class PlainOracle {
                 model(key, request).checkValues(values(found), seen, timeline.wallMillis()));
     }
 
+    /** Every write has a value of its own. */
+    private static void checkOneAttempt(Key key, Siblings found) {
+        if (found.values().stream().filter(sibling -> !sibling.isTombstone()).count()
+                > values(found).size()) {
+            throw new Violated(Check.ONE_ATTEMPT, key, "has a value twice: " + found);
+        }
+    }
+
     void checkHealed(Key key, PlainRequest request, Siblings found) {
+        checkOneAttempt(key, found);
         require(
                 Check.HEALED,
                 key,

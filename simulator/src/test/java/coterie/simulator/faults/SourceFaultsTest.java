@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class RegionFaultsTest {
+class SourceFaultsTest {
     private static final String PROPERTY = "coterie.planted.fault";
 
     private ClassLoader faultyClasses;
