@@ -222,10 +222,16 @@ public final class ReplicaTrust {
                 : List.of();
     }
 
-    /** The damaged partitions that the current replicas have restored as far as they can. */
+    /**
+     * The damaged partitions that the current replicas have restored as far as they can, and the
+     * losses of unknown size.
+     */
     public List<PartitionId> toAssess() {
-        return rows(row -> markerOf(row) == LOCAL_COPIES).keySet().stream()
+        return rows(row -> markerOf(row) == LOCAL_COPIES || isSizeUnknown(row.partition()))
+                .keySet()
+                .stream()
                 .map(PendingRepair::partition)
+                .distinct()
                 .filter(partition ->
                         partitions.contains(partition)
                                 && uncomparedPeers(partition).stream()
@@ -306,6 +312,14 @@ public final class ReplicaTrust {
      * @param n the largest N whose replicas all lack records, or 0
      */
     public void onAssessed(PartitionId partition, int n) {
+        if (!isDamaged(partition) && isSizeUnknown(partition)) {
+            // Some N was lost, even if a replaced disk now looks whole.
+            int lowestN = replicaCounts(rings.metadata()).tailSet(2).first();
+            apply(
+                    new MarkPending(LossMarker.upTo(Math.max(n, lowestN), partition)),
+                    () -> clear(ALL_COPIES.in(partition)));
+            return;
+        }
         Runnable end =
                 () -> {
                     publish();
@@ -396,22 +410,20 @@ public final class ReplicaTrust {
                 clear(row);
             } else if (markerOf(row) == UNKNOWN_COPIES) {
                 apply(new MarkPending(SINGLE_COPIES.in(row.partition())), () -> clear(row));
-            } else if (markerOf(row) == ALL_COPIES && hasExactLosses()) {
-                applyAll(exactMarkers(row.partition()), () -> clear(row));
             }
         }
         List.copyOf(toReschedule).forEach(this::reschedule);
         publish();
     }
 
-    /** A loss of unknown size is certain for the lowest N, and is assessed again for the others. */
-    private List<MarkPending> exactMarkers(PartitionId partition) {
-        SortedSet<Integer> counts = replicaCounts(rings.metadata()).tailSet(2);
-        return counts.size() == 1
-                ? List.of(new MarkPending(LossMarker.upTo(Replicas.MAX_COUNT, partition)))
-                : List.of(
-                        new MarkPending(LOCAL_COPIES.in(partition)),
-                        new MarkPending(LossMarker.upTo(counts.first(), partition)));
+    /**
+     * A loss from before version 0.7 counts for every N. After a drop it stays so, because a newer
+     * marker would cover the dropped bucket again.
+     */
+    private boolean isSizeUnknown(PartitionId partition) {
+        return hasExactLosses()
+                && engine.pendingRepairs().containsKey(ALL_COPIES.in(partition))
+                && rowsOf(partition).noneMatch(row -> markerOf(row) == LossMarker.EXCLUDED_BUCKET);
     }
 
     private boolean isObsolete(PendingRepair marker) {

@@ -191,7 +191,8 @@ class LostRangesTest {
 
     @Test
     void lostRangeStaysLostAfterAnotherSalvage() {
-        List.of(ALL_COPIES.in(partition), LOCAL_COPIES.in(partition)).forEach(n1::mark);
+        List.of(LossMarker.upTo(Replicas.MAX_COUNT, partition), LOCAL_COPIES.in(partition))
+                .forEach(n1::mark);
 
         review();
         n1.replyVerified(second, true);
@@ -240,6 +241,7 @@ class LostRangesTest {
         review(ALL_COPIES);
         trust.acceptLoss("b", () -> {});
         n1.settle();
+        List.of(second, third).forEach(peer -> n1.replyVerified(peer, false));
         review();
         assertThat(trust.stateOf(partition, "b")).isEqualTo(State.WHOLE);
         assertThat(trust.stateOf(partition, "other")).isEqualTo(State.LOST);
@@ -289,9 +291,7 @@ class LostRangesTest {
     void lossFromBeforeTheUpgradeIsAssessedAgain(boolean isThirdWhole, int lostN) {
         setBucketN(2);
         review(ALL_COPIES);
-        review();
-        assertThat(trust.stateOf(partition, "n2")).isEqualTo(State.LOST);
-        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.DAMAGED);
+        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.LOST);
 
         n1.replyVerified(second, false);
         n1.replyVerified(second, false);
