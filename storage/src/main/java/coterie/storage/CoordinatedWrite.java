@@ -101,8 +101,8 @@ public record CoordinatedWrite(
                 return Change.Cancelled.CANCELLED;
             }
             CausalContext cancellation = attempt.cancellationFor(known);
-            existing = existing.withCancellation(cancellation);
-            superseded = supersededContext(existing).join(cancellation);
+            superseded =
+                    supersededContext(existing.withCancellation(cancellation)).join(cancellation);
         }
         if (superseded.greatestCounterOf(dotSource.incarnation()) > dotSource.lastCounter()) {
             return new Change.UnissuedDot(dotSource.lastCounter());

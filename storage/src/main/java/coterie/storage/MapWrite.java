@@ -141,15 +141,12 @@ public record MapWrite(
                 readSiblings.context().isEmpty()
                         ? current.siblings()
                         : current.siblings().merge(readSiblings);
-        if (attempt != null) {
-            if (attempt.isCancelledIn(merged.context())) {
-                return Change.Cancelled.CANCELLED;
-            }
-            CausalContext cancellation = attempt.cancellationFor(merged.context());
-            if (cancellation.greatestCounterOf(dotSource.incarnation()) > dotSource.lastCounter()) {
-                return new Change.UnissuedDot(dotSource.lastCounter());
-            }
-            merged = merged.withCancellation(cancellation);
+        if (attempt != null && attempt.isCancelledIn(merged.context())) {
+            return Change.Cancelled.CANCELLED;
+        }
+        if (cancellationFor(merged).greatestCounterOf(dotSource.incarnation())
+                > dotSource.lastCounter()) {
+            return new Change.UnissuedDot(dotSource.lastCounter());
         }
         Siblings existing = merged.withoutExpired(clusterMillis);
         StoredRecord record = current instanceof RecordLookup.Found found ? found.record() : null;
@@ -187,9 +184,17 @@ public record MapWrite(
                 || !own.canOverrule(read, nowMillis(), update.expiresAtMillis().orElseThrow());
     }
 
+    private CausalContext cancellationFor(Siblings siblings) {
+        return attempt == null ? CausalContext.EMPTY : attempt.cancellationFor(siblings.context());
+    }
+
     /** One application of the update. */
     private final class Edit {
         private final StoredRecord base;
+
+        /** Includes earlier attempts, without which the map might seem empty, or seem to grow. */
+        private final Siblings before;
+
         private final Siblings existing;
         private final MapExpiry expiry;
         private final @Nullable Actor activeActor;
@@ -201,15 +206,16 @@ public record MapWrite(
         private final Set<String> cleared = new HashSet<>();
         private final List<Sibling> superseded = new ArrayList<>();
 
-        Edit(StoredRecord base, Siblings existing, MapExpiry expiry, @Nullable Actor activeActor) {
+        Edit(StoredRecord base, Siblings before, MapExpiry expiry, @Nullable Actor activeActor) {
             this.base = base;
-            this.existing = existing;
+            this.before = before;
+            this.existing = before.withCancellation(cancellationFor(before));
             this.expiry = expiry;
             // An empty map has no expiry to keep.
             this.keepsExpiry =
                     update.expiresAtMillis().isEmpty()
                             && !expiry.liveMarkers().isEmpty()
-                            && !expiry.leavesNothingOf(existing.values());
+                            && !expiry.leavesNothingOf(before.values());
             boolean involvesExpiry =
                     update.expiresAtMillis().isPresent()
                             || MapExpiry.hasMarkers(base.siblings().values());
@@ -333,7 +339,7 @@ public record MapWrite(
                 mayAddCounter |= !increment.counterExists;
             }
             Change.WriteRejection rejection =
-                    MapLimits.check(existing, updated, update.maxBytes(), idSpace(), mayAddCounter);
+                    MapLimits.check(before, updated, update.maxBytes(), idSpace(), mayAddCounter);
             if (rejection != null) {
                 return rejection;
             }

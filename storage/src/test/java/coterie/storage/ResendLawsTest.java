@@ -6,9 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.ResendHistory.Fault;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
+import coterie.storage.version.MapExpiry;
+import coterie.storage.version.Siblings;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -61,5 +66,70 @@ class ResendLawsTest {
                 10,
                 false,
                 attempt);
+    }
+
+    @Test
+    void resendThatCancelsAMapsOnlyEntryKeepsItsExpiry() {
+        MapReplica replica = new MapReplica(1);
+        long expiry = MapReplica.NOW_MILLIS + 60_000;
+        replica.update(assigning("a", 1_000).expiringAt(expiry));
+
+        sendTwice(replica, assigning("b", 1_000));
+
+        assertThat(MapExpiry.of(replica.siblings().values()).expiresAtMillis()).isEqualTo(expiry);
+    }
+
+    @Test
+    void resendThatDoesNotGrowAKeyIsAcceptedAboveTheLimits() {
+        MapReplica map = new MapReplica(1);
+        map.update(assigning("a", 1_000));
+        sendTwice(map, assigning("b", 1));
+
+        MapReplica plain = new MapReplica(2);
+        Content value = new Content("a/b", new byte[] {1});
+        CausalContext seen = ((Change.Store) plain.write(value, null)).clientContext();
+        plain.write(value, null);
+        for (int number = 1; number <= 2; number++) {
+            assertThat(
+                            plain.apply(
+                                    new CoordinatedWrite(
+                                            seen,
+                                            value,
+                                            0,
+                                            3,
+                                            new SiblingLimits(1, 100),
+                                            false,
+                                            CausalContext.EMPTY,
+                                            0,
+                                            false,
+                                            new Attempt(7, number))))
+                    .isInstanceOf(Change.Store.class);
+        }
+    }
+
+    private static MapUpdate assigning(String text, int maxBytes) {
+        return new MapUpdate(
+                List.of(MapEntry.register("status", text)), List.of(), List.of(), maxBytes);
+    }
+
+    private static void sendTwice(MapReplica replica, MapUpdate update) {
+        CausalContext seen = replica.siblings().context();
+        long now = MapReplica.NOW_MILLIS;
+        for (int number = 1; number <= 2; number++) {
+            assertThat(
+                            replica.apply(
+                                    new MapWrite(
+                                            update,
+                                            replica.siblings(),
+                                            Siblings.NONE,
+                                            seen,
+                                            now,
+                                            3,
+                                            now,
+                                            now,
+                                            MapWrite.NO_BLOCKS,
+                                            new Attempt(7, number))))
+                    .isInstanceOf(Change.Store.class);
+        }
     }
 }

@@ -16,6 +16,9 @@ public final class PrunedContextEntries {
 
     static final int MAX_KEYS = 1_024;
 
+    /** Above this, a key's earlier entries are forgotten, because each resend adds one. */
+    static final int MAX_ENTRIES_PER_KEY = 256;
+
     private final Map<Key, CausalContext> entries =
             new LinkedHashMap<>() {
                 @Override
@@ -26,7 +29,11 @@ public final class PrunedContextEntries {
 
     public void add(Key key, CausalContext pruned) {
         CausalContext previous = entries.remove(key);
-        entries.put(key, previous == null ? pruned : previous.join(pruned));
+        entries.put(
+                key,
+                previous == null || previous.size() > MAX_ENTRIES_PER_KEY
+                        ? pruned
+                        : previous.join(pruned));
     }
 
     /** Returns the entries recently pruned from the key's context. */
