@@ -16,6 +16,7 @@ import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
+import coterie.ring.PartitionId;
 import coterie.ring.Target;
 import coterie.storage.Change;
 import coterie.storage.CoordinatedWrite;
@@ -172,9 +173,14 @@ final class WriteAttempt {
     /** A map that began again would hide its loss, of which only an earlier replica may know. */
     private void unlessLost(Runnable update) {
         Key key = request.key();
-        ReplicaTrust.State state =
-                shard.trust().stateOf(shard.rings().partitionOf(key), key.bucket(), quorum.n());
-        if (readSiblings != null || (bucket.lowestN() == bucket.n() && !state.mayBeLost())) {
+        PartitionId partition = shard.rings().partitionOf(key);
+        ReplicaTrust.State state = shard.trust().stateOf(partition, key.bucket(), quorum.n());
+        boolean mayBeNewReplica =
+                bucket.lowestN() < bucket.n()
+                        || !shard.placement()
+                                .readReplicas(partition)
+                                .contains(shard.self(), quorum.n());
+        if (readSiblings != null || !(mayBeNewReplica || state.mayBeLost())) {
             update.run();
             return;
         }

@@ -285,6 +285,10 @@ class LostDataTest {
     }
 
     private String increment() {
+        return increment(store());
+    }
+
+    private String increment(KeyValueStore store) {
         KeyWrite update =
                 new KeyWrite.UpdateMap(
                         new MapUpdate(
@@ -294,17 +298,10 @@ class LostDataTest {
                                 1_000));
         WriteOutcome outcome =
                 await(done ->
-                        store().put(
-                                        new PutRequest(
-                                                        KEY,
-                                                        VALUE,
-                                                        null,
-                                                        null,
-                                                        null,
-                                                        null,
-                                                        TIMEOUT_NANOS)
-                                                .withAction(update),
-                                        done));
+                        store.put(
+                                new PutRequest(KEY, VALUE, null, null, null, null, TIMEOUT_NANOS)
+                                        .withAction(update),
+                                done));
         return describe(outcome);
     }
 
@@ -532,6 +529,18 @@ class LostDataTest {
         acceptLoss();
 
         assertThat(cluster.fetchesLeft()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"key", "range"})
+    void incomingReplicaDoesNotBeginALostMapAgain(String what) throws IOException {
+        lose(what, 1);
+        cluster.beginRingChange(new RingChange.Leave(ScriptedCluster.id(owner), true));
+        cluster.advanceMillis(100);
+
+        for (String node : nodes) {
+            assertThat(increment(cluster.node(node).ordinaryKeys())).isEqualTo("lost");
+        }
     }
 
     @Test
