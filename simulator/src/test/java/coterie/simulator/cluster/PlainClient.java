@@ -421,10 +421,8 @@ final class PlainClient {
             read(anyProcess(), key);
             readAllReplicas(anyProcess(), key);
             if (oracle.awaitsReport(key)) {
-                Object outcome = get(anyProcess(), key, ReplicaCount.Symbolic.ALL, null).outcome();
                 oracle.checkRestored(
-                        key,
-                        outcome instanceof ReadOutcome.Read read ? read.siblings() : Siblings.NONE);
+                        key, get(anyProcess(), key, ReplicaCount.Symbolic.ALL, null).outcome());
             }
             if (oracle.losses.mustBeReported(key)) {
                 readRange(anyProcess(), key);

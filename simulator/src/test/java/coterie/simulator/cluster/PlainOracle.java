@@ -7,6 +7,7 @@ import coterie.replication.api.Lag;
 import coterie.replication.api.Losses;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.ring.Key;
@@ -273,8 +274,18 @@ final class PlainOracle {
                 && mustExist(key, PlainWrite::isBindingUnlessDestroyed);
     }
 
-    /** A destroyed key needs no report if a message in flight has restored it. */
-    void checkRestored(Key key, Siblings found) {
+    /**
+     * A destroyed key needs no report if a message in flight has restored it. While a member that
+     * may have a copy is down, it is enough that its reads fail.
+     */
+    void checkRestored(Key key, Object outcome) {
+        if (outcome instanceof Failure.QuorumNotMet failure
+                && failure.hasLostData()
+                && timeline.metadata().membership().states().keySet().stream()
+                        .anyMatch(member -> cluster.machine(member).process() == null)) {
+            return;
+        }
+        Siblings found = outcome instanceof ReadOutcome.Read read ? read.siblings() : Siblings.NONE;
         Predicate<PlainWrite> seen = PlainWrite::isBindingUnlessDestroyed;
         require(
                 Check.NO_SILENT_LOSS,
