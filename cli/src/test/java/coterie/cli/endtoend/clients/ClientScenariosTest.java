@@ -271,7 +271,22 @@ class ClientScenariosTest {
                 .skip(1)
                 .map(text -> text.strip().replace(";\n  ", "; ").lines().toList())
                 .filter(lines -> isSelected("scenarios", lines.getFirst()))
-                .map(lines -> Named.of(lines.getFirst(), lines.subList(1, lines.size())));
+                .flatMap(lines -> expand(lines.getFirst(), lines.subList(1, lines.size())));
+    }
+
+    /** A scenario that begins with "each A; B" runs once for A, and once for B. */
+    private static Stream<Named<List<String>>> expand(String title, List<String> steps) {
+        if (!steps.getFirst().startsWith("each ")) {
+            return Stream.of(Named.of(title, steps));
+        }
+        return Stream.of(steps.getFirst().substring("each ".length()).split("; ", -1))
+                .map(text ->
+                        Named.of(
+                                title + ": " + text,
+                                steps.stream()
+                                        .skip(1)
+                                        .map(step -> step.replace("$EACH", text))
+                                        .toList()));
     }
 
     @ParameterizedTest

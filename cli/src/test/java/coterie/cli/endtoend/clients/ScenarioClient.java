@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.client.Coterie;
 import coterie.client.Request;
+import coterie.ring.await.Await;
+import io.vertx.core.Vertx;
+import io.vertx.core.VertxOptions;
 import java.net.URLDecoder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +36,9 @@ final class ScenarioClient implements AutoCloseable {
     private final String language;
     private final Driver driver;
     private final Map<String, String> variables;
-    private final List<ScriptedNodes> mocks = new ArrayList<>();
+    private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+    private ScriptedNodes mocks;
+    private boolean skipsScenario;
     private int scenarios;
 
     ScenarioClient(String language, Driver driver, Map<String, String> variables) {
@@ -43,12 +48,16 @@ final class ScenarioClient implements AutoCloseable {
     }
 
     void beginScenario() throws Exception {
+        skipsScenario = false;
         variables.put("BUCKET", language + "." + ++scenarios);
         check("connect $NODES");
         check("use $BUCKET");
     }
 
     void check(String line) throws Exception {
+        if (skipsScenario) {
+            return;
+        }
         String[] sides =
                 VARIABLE.matcher(line)
                         .replaceAll(name -> Matcher.quoteReplacement(variables.get(name.group(1))))
@@ -60,10 +69,23 @@ final class ScenarioClient implements AutoCloseable {
                     case "post" -> post(words.get(1), words.get(2));
                     case "stored" -> stored(words.get(1), words.get(2));
                     case "mock" -> mock(words.subList(1, words.size()));
-                    case "sent" -> mocks.getLast().sent();
-                    case "used" -> mocks.getLast().used();
-                    case "last" -> mocks.getLast().last();
-                    case "health" -> mocks.getLast().setHealth(words.get(1), words.get(2));
+                    case "sent" -> mocks.sent();
+                    case "used" -> mocks.used();
+                    case "last" -> mocks.last();
+                    case "attempts" -> mocks.attempts();
+                    case "request-ids" -> mocks.requestIds();
+                    case "batches" -> mocks.batches();
+                    case "await" -> {
+                        Await.until(
+                                "the mocks of " + language + " are " + words.get(1),
+                                () -> mocks.is(words.get(1)));
+                        yield "ok";
+                    }
+                    case "except" -> {
+                        skipsScenario = language.startsWith(words.get(1));
+                        yield "ok";
+                    }
+                    case "health" -> mocks.setHealth(words.get(1), words.get(2));
                     case "avoid" -> avoid(words.get(1), sides[0].split(" ", 3)[2]);
                     case "reach" -> reach(words.get(1), sides[0].split(" ", 3)[2]);
                     default -> driver.run(sides[0]);
@@ -101,17 +123,17 @@ final class ScenarioClient implements AutoCloseable {
 
     /** One response reveals the node's health, and a probe that was in flight may hide it once. */
     private String avoid(String node, String step) throws Exception {
-        int before = mocks.getLast().requestsTo(node);
+        int before = mocks.requestsTo(node);
         for (int round = 0; round < ROUNDS; round++) {
             check(step);
         }
-        int requests = mocks.getLast().requestsTo(node) - before;
+        int requests = mocks.requestsTo(node) - before;
         return requests <= 2 ? "ok" : requests + " requests";
     }
 
     private String reach(String node, String step) throws Exception {
-        int before = mocks.getLast().requestsTo(node);
-        while (mocks.getLast().requestsTo(node) == before) {
+        int before = mocks.requestsTo(node);
+        while (mocks.requestsTo(node) == before) {
             check(step);
         }
         return "ok";
@@ -147,8 +169,8 @@ final class ScenarioClient implements AutoCloseable {
     }
 
     private String mock(List<String> responses) throws Exception {
-        mocks.add(new ScriptedNodes(responses));
-        List.of("A", "B", "C").forEach(node -> variables.put(node, mocks.getLast().url(node)));
+        mocks = new ScriptedNodes(vertx, responses);
+        List.of("A", "B", "C").forEach(node -> variables.put(node, mocks.url(node)));
         // The timeout exceeds the test's, so only hedging gets past a silent node.
         check("connect $A,$B timeout=3600");
         check("use $BUCKET");
@@ -157,6 +179,6 @@ final class ScenarioClient implements AutoCloseable {
 
     @Override
     public void close() {
-        mocks.forEach(ScriptedNodes::close);
+        vertx.close().await();
     }
 }

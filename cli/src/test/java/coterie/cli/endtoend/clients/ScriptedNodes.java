@@ -1,11 +1,10 @@
 package coterie.cli.endtoend.clients;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
+import io.vertx.core.Vertx;
+import io.vertx.core.http.HttpServer;
+import io.vertx.core.http.HttpServerOptions;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,44 +13,128 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Three mock nodes that share a list of responses to requests for keys. The last response is
  * repeated.
  */
-final class ScriptedNodes implements AutoCloseable {
+final class ScriptedNodes {
+
+    private static final Pattern ATTEMPT = Pattern.compile("([0-9a-f]{16})\\.([1-9]\\d*)");
+
+    /** A request that has taken a response from the script. */
+    private record Received(HttpServerRequest http, String body) {
+
+        String header(String name) {
+            return Objects.requireNonNullElse(http.getHeader("Coterie-" + name), "none");
+        }
+
+        boolean isWrite() {
+            return !List.of("GET", "HEAD").contains(http.method().name());
+        }
+
+        /** What a resend must not change. */
+        String content() {
+            return String.join(" ", http.path(), header("Request-Id"), header("Context"), body);
+        }
+
+        String keysOfBatch() {
+            return body.lines()
+                    .map(line -> new JsonObject(line).getString("key"))
+                    .collect(Collectors.joining(" "));
+        }
+    }
 
     private final Map<String, HttpServer> servers = new HashMap<>();
     private final Deque<String> script;
-    private final List<String> requests = new ArrayList<>();
+    private final List<Received> requests = new ArrayList<>();
     private final List<String> used = new ArrayList<>();
     private final Map<String, String> health = new HashMap<>();
     private final Set<String> frozen = new HashSet<>();
     private final Map<String, Long> retryAtNanos = new HashMap<>();
-    private String last = "";
+    private final Set<HttpServerRequest> waiting = ConcurrentHashMap.newKeySet();
+    private @Nullable HttpServerRequest late;
+    private @Nullable String lockOwner;
+    private int lockToken;
+    private boolean wasLockInspected;
 
-    ScriptedNodes(List<String> responses) throws IOException {
+    /** Unlike the JDK's server, Vert.x reports when a client closes its connection. */
+    ScriptedNodes(Vertx vertx, List<String> responses) {
         script = new ArrayDeque<>(responses);
         for (String node : List.of("A", "B", "C")) {
             HttpServer server =
-                    HttpServer.create(
-                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                            0,
-                            "/",
-                            exchange -> handle(node, exchange));
-            server.start();
-            servers.put(node, server);
+                    vertx.createHttpServer(new HttpServerOptions().setHttp2ClearTextEnabled(false))
+                            .requestHandler(request ->
+                                    request.body()
+                                            .onSuccess(body ->
+                                                    handle(node, request, body.toString())));
+            servers.put(node, server.listen(0, "127.0.0.1").await());
         }
     }
 
     String url(String node) {
-        return "http://127.0.0.1:" + servers.get(node).getAddress().getPort();
+        return "http://127.0.0.1:" + servers.get(node).actualPort();
     }
 
     synchronized String sent() {
-        return requests.size() + (Set.copyOf(requests).size() == 1 ? " equal" : " " + requests);
+        List<String> contents = requests.stream().map(Received::content).toList();
+        return contents.size() + (Set.copyOf(contents).size() == 1 ? " equal" : " " + contents);
+    }
+
+    /** Replaces each random id with a letter. All attempts of a single write must be equal. */
+    synchronized String attempts() {
+        Map<String, String> letters = new HashMap<>();
+        Map<String, String> contents = new HashMap<>();
+        return describeWrites(
+                " ",
+                write -> {
+                    Matcher attempt = ATTEMPT.matcher(write.header("Attempt"));
+                    if (!attempt.matches()) {
+                        return write.header("Attempt");
+                    }
+                    String id = attempt.group(1);
+                    letters.putIfAbsent(id, Character.toString('a' + letters.size()));
+                    contents.putIfAbsent(id, write.content());
+                    boolean isValid =
+                            write.http().path().equals("/v1/batch")
+                                    || write.content().equals(contents.get(id));
+                    return isValid ? letters.get(id) + "." + attempt.group(2) : "changed";
+                });
+    }
+
+    synchronized String requestIds() {
+        return describeWrites(" ", write -> write.header("Request-Id"));
+    }
+
+    synchronized String batches() {
+        return describeWrites(", ", Received::keysOfBatch);
+    }
+
+    private String describeWrites(String separator, Function<Received, String> describe) {
+        return requests.stream()
+                .filter(Received::isWrite)
+                .map(describe)
+                .collect(Collectors.joining(separator));
+    }
+
+    synchronized boolean is(String state) {
+        return switch (state) {
+            case "waiting" -> !waiting.isEmpty();
+            case "idle" -> waiting.isEmpty();
+            case "locked" -> lockOwner != null;
+            case "unlocked" -> lockOwner == null;
+            default -> throw new IllegalArgumentException(state);
+        };
     }
 
     synchronized String used() {
@@ -63,7 +146,8 @@ final class ScriptedNodes implements AutoCloseable {
     }
 
     synchronized String last() {
-        return last;
+        HttpServerRequest last = requests.getLast().http();
+        return last.method() + (last.headers().contains("Coterie-Context") ? " context" : "");
     }
 
     synchronized String setHealth(String node, String state) {
@@ -71,92 +155,176 @@ final class ScriptedNodes implements AutoCloseable {
         return "ok";
     }
 
-    private synchronized void handle(String node, HttpExchange exchange) throws IOException {
-        String path = exchange.getRequestURI().getPath();
+    private synchronized void handle(String node, HttpServerRequest request, String body) {
+        String path = request.path();
         if (frozen.contains(node)) {
             return;
         }
         String state = health.getOrDefault(node, "healthy");
         if (!state.equals("healthy") || path.equals("/health/ready")) {
-            exchange.getResponseHeaders().set("Coterie-Health", state);
+            request.response().putHeader("Coterie-Health", state);
         }
         if (path.equals("/health/ready")) {
-            exchange.getResponseHeaders().set("Coterie-Region", node.equals("C") ? "west" : "east");
-            respond(exchange, 200, "{}");
-        } else if (path.startsWith("/v1/buckets/") && exchange.getRequestMethod().equals("GET")) {
+            request.response().putHeader("Coterie-Region", node.equals("C") ? "west" : "east");
+            respond(request, 200, "{}");
+        } else if (path.startsWith("/v1/buckets/") && request.method().name().equals("GET")) {
             String conflict = path.endsWith("/last-write-wins") ? "last-write-wins" : "siblings";
-            respond(exchange, 200, "{\"conflict\":\"" + conflict + "\"}");
+            respond(request, 200, "{\"conflict\":\"" + conflict + "\"}");
+        } else if (path.startsWith("/v1/locks/") && !request.method().name().equals("POST")) {
+            serveLock(request);
         } else if (retryAtNanos.containsKey(node)
                 && retryAtNanos.get(node) - System.nanoTime() > 0) {
-            problem(exchange, 400, "too-early", "not-applied");
+            problem(request, 400, "too-early", "not-applied");
         } else {
             used.add(node);
-            boolean hasContext = exchange.getRequestHeaders().containsKey("Coterie-Context");
-            last = exchange.getRequestMethod() + (hasContext ? " context" : "");
-            requests.add(
-                    path
-                            + exchange.getRequestHeaders().get("Coterie-Request-Id")
-                            + new String(
-                                    exchange.getRequestBody().readAllBytes(),
-                                    StandardCharsets.UTF_8));
-            play(script.size() > 1 ? script.removeFirst() : script.getFirst(), node, exchange);
+            requests.add(new Received(request, body));
+            if (late != null) {
+                frozen.clear();
+                play("ok", node, late);
+                late = null;
+            }
+            String response = script.size() > 1 ? script.removeFirst() : script.getFirst();
+            for (String action : response.split("\\+", -1)) {
+                if (!request.response().ended()) {
+                    play(action, node, request);
+                }
+            }
         }
     }
 
-    private void play(String response, String node, HttpExchange exchange) throws IOException {
+    private void play(String response, String node, HttpServerRequest request) {
         switch (response) {
-            case "ok" -> respond(exchange, 200, "[\"mock\"]");
-            case "old", "new" -> {
-                exchange.getResponseHeaders().set("ETag", "\"" + response + "\"");
-                exchange.getResponseHeaders().set("Coterie-Version", response);
-                respond(exchange, 200, "[\"" + response + "\"]");
-            }
-            case "page" -> feedPage(exchange);
-            case "primaries" -> read(exchange, "n1,n4(for n3),n2", "3/2");
-            case "low-w" -> {
-                if (exchange.getRequestHeaders().containsKey("Coterie-Overlap")) {
-                    exchange.getResponseHeaders().set("Coterie-Partial", "true");
+            case "ok" -> succeed(request);
+            case "ignored" -> request.response().putHeader("Coterie-Ignored", "coterie-attempt");
+            case "grant" ->
+                    grantLock(
+                            request, new JsonObject(requests.getLast().body()).getString("owner"));
+            case "grant-other" -> grantLock(request, "other");
+            case "grant-in-time" -> {
+                // On a slow machine, the cleanup after a timeout can overtake the acquisition.
+                if (!wasLockInspected) {
+                    play("grant", node, request);
                 }
-                read(exchange, "n1,n2", "2/2");
+            }
+            case "old", "new" -> {
+                request.response().putHeader("ETag", "\"" + response + "\"");
+                request.response().putHeader("Coterie-Version", response);
+                respond(request, 200, "[\"" + response + "\"]");
+            }
+            case "page" -> feedPage(request);
+            case "primaries" -> read(request, "n1,n4(for n3),n2", "3/2");
+            case "low-w" -> {
+                if (request.headers().contains("Coterie-Overlap")) {
+                    request.response().putHeader("Coterie-Partial", "true");
+                }
+                read(request, "n1,n2", "2/2");
             }
             case "partial-404" -> {
-                exchange.getResponseHeaders().set("Coterie-Partial", "true");
-                exchange.getResponseHeaders().set("Coterie-Coordinator", "n1");
-                problem(exchange, 404, "not-found", "not-applied");
+                request.response().putHeader("Coterie-Partial", "true");
+                request.response().putHeader("Coterie-Coordinator", "n1");
+                problem(request, 404, "not-found", "not-applied");
             }
             case "partial-result" ->
                     respond(
-                            exchange,
+                            request,
                             200,
                             "{\"status\":200,\"key\":\"k\",\"partialRead\":\"only-fallbacks\",\"siblings\":[]}");
-            case "fallbacks" -> read(exchange, "n1,n4(for n3)", "2/2");
-            case "no-primary" -> read(exchange, "n4(for n1),n5(for n2)", "2/2");
-            case "partial" -> partialWrite(exchange, "");
+            case "fallbacks" -> read(request, "n1,n4(for n3)", "2/2");
+            case "no-primary" -> read(request, "n4(for n1),n5(for n2)", "2/2");
+            case "partial" -> partialWrite(request, "");
             case "partial:some-primaries", "partial:only-fallbacks", "partial:no-quorum" ->
-                    partialWrite(exchange, response.substring("partial:".length()));
-            case "full" -> problem(exchange, 507, "insufficient-storage", "not-applied");
-            case "slow" -> {}
+                    partialWrite(request, response.substring("partial:".length()));
+            case "full" -> problem(request, 507, "insufficient-storage", "not-applied");
+            case "slow" -> {
+                waiting.add(request);
+                request.connection().closeHandler(_ -> waiting.remove(request));
+            }
             case "freeze" -> frozen.add(node);
-            case "drop" -> throw new IOException("closes the connection");
-            case "unknown", "not-applied" -> problem(exchange, 503, "quorum-not-met", response);
-            case "forbidden" -> problem(exchange, 403, response, "not-applied");
+            case "late" -> late = request;
+            case "drop" -> request.connection().close();
+            case "unknown", "not-applied" -> problem(request, 503, "quorum-not-met", response);
+            case "forbidden" -> problem(request, 403, response, "not-applied");
             case "overloaded" -> {
                 retryAtNanos.put(node, System.nanoTime() + 1_000_000_000);
-                exchange.getResponseHeaders().set("Retry-After", "1");
-                problem(exchange, 429, response, "not-applied");
+                request.response().putHeader("Retry-After", "1");
+                problem(request, 429, response, "not-applied");
             }
+            case String lines when lines.startsWith("lines:") ->
+                    respondToBatch(request, Stream.of(lines.split("[:,]", -1)).skip(1));
             default -> {
-                exchange.getResponseHeaders().set("Location", "/health/ready");
-                respond(exchange, Integer.parseInt(response), "<html>");
+                request.response().putHeader("Location", "/health/ready");
+                respond(request, Integer.parseInt(response), "<html>");
             }
+        }
+    }
+
+    private void succeed(HttpServerRequest request) {
+        if (request.path().equals("/v1/batch")) {
+            respondToBatch(request, requests.getLast().body().lines().map(_ -> "ok"));
+        } else if (request.path().startsWith("/v1/locks/")) {
+            respond(
+                    request,
+                    200,
+                    JsonObject.of("owner", lockOwner, "token", lockToken, "ttl", "1m").encode());
+        } else {
+            respond(request, 200, "[\"mock\"]");
+        }
+    }
+
+    private static void respondToBatch(HttpServerRequest request, Stream<String> outcomes) {
+        Stream<JsonObject> results =
+                outcomes.map(outcome ->
+                        switch (outcome) {
+                            case "ok" -> JsonObject.of("status", 204);
+                            case "forbidden" ->
+                                    JsonObject.of(
+                                            "status",
+                                            403,
+                                            "problem",
+                                            problem(outcome, "not-applied"));
+                            default ->
+                                    JsonObject.of(
+                                            "status",
+                                            503,
+                                            "problem",
+                                            problem("quorum-not-met", outcome));
+                        });
+        respond(request, 200, results.map(result -> result + "\n").collect(Collectors.joining()));
+    }
+
+    private void grantLock(HttpServerRequest request, String owner) {
+        if (lockOwner == null) {
+            lockOwner = owner;
+            lockToken++;
+        } else {
+            respond(
+                    request,
+                    409,
+                    problem("locked", "not-applied").put("owner", lockOwner).encode());
+        }
+    }
+
+    /** Shows, renews or releases the only lock, which never expires. */
+    private void serveLock(HttpServerRequest request) {
+        boolean isRead = request.method().name().equals("GET");
+        wasLockInspected |= isRead;
+        if (request.method().name().equals("DELETE")) {
+            if (Integer.parseInt(request.getParam("token")) == lockToken) {
+                lockOwner = null;
+            }
+            respond(request, 204, "");
+        } else if (lockOwner == null) {
+            problem(request, isRead ? 404 : 409, isRead ? "not-found" : "lost", "not-applied");
+        } else {
+            succeed(request);
         }
     }
 
     /** The page's only key is the cursor of the request. */
-    private static void feedPage(HttpExchange exchange) throws IOException {
-        String cursor = exchange.getRequestHeaders().getFirst("Last-Event-ID");
+    private static void feedPage(HttpServerRequest request) {
+        String cursor = request.getHeader("Last-Event-ID");
         respond(
-                exchange,
+                request,
                 200,
                 """
                 {"events":[{"key":"%s","deleted":true}],"cursor":"%s-next","caughtUp":true}
@@ -165,46 +333,33 @@ final class ScriptedNodes implements AutoCloseable {
     }
 
     /** Responds to a write, or to a batch of one. Nodes before 0.7.0 do not describe the read. */
-    private static void partialWrite(HttpExchange exchange, String read) throws IOException {
+    private static void partialWrite(HttpServerRequest request, String read) {
         String fields = "\"status\":204,\"partial\":true";
-        exchange.getResponseHeaders().set("Coterie-Partial", "true");
+        request.response().putHeader("Coterie-Partial", "true");
         if (!read.isEmpty()) {
-            exchange.getResponseHeaders().set("Coterie-Partial-Read", read);
+            request.response().putHeader("Coterie-Partial-Read", read);
             fields += ",\"partialRead\":\"" + read + "\"";
         }
-        respond(exchange, 200, "{" + fields + "}");
+        respond(request, 200, "{" + fields + "}");
     }
 
-    private static void read(HttpExchange exchange, String replicas, String quorum)
-            throws IOException {
-        exchange.getResponseHeaders().set("Coterie-Context", "seen");
-        exchange.getResponseHeaders().set("Coterie-Replicas", replicas);
-        exchange.getResponseHeaders().set("Coterie-Quorum-Met", quorum);
-        respond(exchange, 200, "{}");
+    private static void read(HttpServerRequest request, String replicas, String quorum) {
+        request.response().putHeader("Coterie-Context", "seen");
+        request.response().putHeader("Coterie-Replicas", replicas);
+        request.response().putHeader("Coterie-Quorum-Met", quorum);
+        respond(request, 200, "{}");
     }
 
-    private static void problem(HttpExchange exchange, int status, String code, String outcome)
-            throws IOException {
-        respond(
-                exchange,
-                status,
-                "{\"type\":\"urn:coterie:problem:%s\",\"outcome\":\"%s\"}"
-                        .formatted(code, outcome));
+    private static void problem(
+            HttpServerRequest request, int status, String code, String outcome) {
+        respond(request, status, problem(code, outcome).encode());
     }
 
-    private static void respond(HttpExchange exchange, int status, String body) throws IOException {
-        try (exchange) {
-            if (exchange.getRequestMethod().equals("HEAD")) {
-                exchange.sendResponseHeaders(status, -1);
-                return;
-            }
-            exchange.sendResponseHeaders(status, body.length());
-            exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
-        }
+    private static JsonObject problem(String code, String outcome) {
+        return JsonObject.of("type", "urn:coterie:problem:" + code, "outcome", outcome);
     }
 
-    @Override
-    public void close() {
-        servers.values().forEach(server -> server.stop(0));
+    private static void respond(HttpServerRequest request, int status, String body) {
+        request.response().setStatusCode(status).end(body);
     }
 }
