@@ -1,18 +1,16 @@
 package coterie.cli.endtoend.clients;
 
+import static coterie.cli.endtoend.clients.ClientShell.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import coterie.cli.testkit.ArchivedClasses;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.replication.transport.TestCertificateAuthority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -25,7 +23,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -33,6 +30,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
@@ -54,24 +52,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("ci")
 class ClientScenariosTest {
 
-    private static final Path ROOT =
-            Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
-    private static final String PYTHON =
-            Objects.requireNonNullElse(System.getenv("PYTHON"), "/usr/bin/python3");
-    private static final List<String> PYTHONS = runtimes("TEST_PYTHONS", PYTHON);
+    private static final List<String> PYTHONS = runtimes("TEST_PYTHONS", ClientShell.PYTHON);
     private static final List<String> NODE_RUNTIMES = runtimes("TEST_NODE_RUNTIMES", "node");
 
-    private static final String INSTALL =
-            """
-            "$CLIENTS/build" packages
-            cp "$CLIENTS"/python/test/*.py "$CLIENTS"/typescript/test/*.ts .
-            "$PYTHON" -m pip install --quiet --no-index --no-deps --target site packages/*.whl
-            test -f site/coterie/py.typed
-            echo '{"type":"module"}' >package.json
-            npm install --offline --no-audit --no-fund ./packages/*.tgz
-            tools=$CLIENTS/typescript/node_modules
-            "$tools/.bin/tsc" --strict --module nodenext --skipLibCheck --typeRoots "$tools/@types" --types node *.ts
-            """;
+    private static final String PYTHON_GUIDE = "clients/python/README.md";
+    private static final String TYPESCRIPT_GUIDE = "clients/typescript/README.md";
+    private static final String JAVA_GUIDE = "docs/java-client.md";
+    private static final Pattern CODE_BLOCK = Pattern.compile("(?s)```(.*?)\n(.*?)```");
 
     @TempDir private static Path directory;
 
@@ -80,6 +67,7 @@ class ClientScenariosTest {
     private static final Map<String, String> variables = new ConcurrentHashMap<>();
     private static final ExecutorService threads = Executors.newCachedThreadPool();
     private static PartitionableCluster cluster;
+    private static ClientShell shell;
     private static Future<?> begunStep;
 
     private interface Action {
@@ -88,18 +76,13 @@ class ClientScenariosTest {
 
     @BeforeAll
     static void installClientsAndStartNodes() throws Exception {
-        assumeTrue(
-                System.getenv("CI") != null
-                        || shell(
-                                                "command -v npm; command -v openssl; \"$PYTHON\" -c 'import build,"
-                                                        + " httpx, pip, pytest, wheel'")
-                                        .start()
-                                        .waitFor()
-                                == 0,
-                "npm, openssl or a Python package is not installed");
+        shell = new ClientShell(directory, variables);
+        shell.assumeToolsAreInstalled();
         boolean needsPackages = !"java".equals(System.getProperty("clients"));
         Future<?> installation =
-                threads.submit(() -> assertSucceeds(needsPackages ? INSTALL : "true"));
+                threads.submit(() ->
+                        shell.assertSucceeds(
+                                needsPackages ? ClientShell.INSTALL + "tsc *.ts" : "true"));
         cluster = new PartitionableCluster(directory, 3);
         resources.push(cluster);
         cluster.startAll();
@@ -152,7 +135,7 @@ class ClientScenariosTest {
 
     private static void startSecureNode() throws Exception {
         // Python 3.13 and later require key identifiers, which TestCertificateAuthority omits.
-        assertSucceeds(
+        shell.assertSucceeds(
                 """
                 issue() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "$@"; }
                 issue -subj /CN=nodes -addext keyUsage=critical,keyCertSign -keyout ca.key -out ca
@@ -193,7 +176,10 @@ class ClientScenariosTest {
         for (int i = 0; i < runtimes.size(); i++) {
             startDriver(
                     language + (i == 0 ? "" : "-" + (i + 1)),
-                    "NODE_EXTRA_CA_CERTS=ca exec " + runtimes.get(i) + " " + arguments);
+                    "COTERIE_URL=$NODES NODE_EXTRA_CA_CERTS=ca exec "
+                            + runtimes.get(i)
+                            + " "
+                            + arguments);
         }
     }
 
@@ -201,9 +187,7 @@ class ClientScenariosTest {
         if (!isSelected("clients", language)) {
             return;
         }
-        ProcessBuilder builder = shell(command);
-        builder.environment().put("COTERIE_URL", variables.get("NODES"));
-        Process process = builder.start();
+        Process process = shell.command(command).start();
         resources.push(process::destroyForcibly);
         threads.execute(() ->
                 process.errorReader(StandardCharsets.UTF_8)
@@ -217,39 +201,10 @@ class ClientScenariosTest {
         clients.add(new ScenarioClient(language, driver, variables));
     }
 
-    private static ProcessBuilder shell(String script) {
-        ProcessBuilder builder =
-                new ProcessBuilder("bash", "-ec", script).directory(directory.toFile());
-        builder.environment()
-                .putAll(
-                        Map.of(
-                                "CLIENTS",
-                                ROOT + "/clients",
-                                "PYTHON",
-                                PYTHON,
-                                "PYTHONPATH",
-                                "site"));
-        builder.environment().put("COTERIE_CLASSPATH", ArchivedClasses.CLASS_PATH);
-        builder.environment()
-                .put("COTERIE_JAVA_OPTS", String.join(" ", ArchivedClasses.QUICK_START_FLAGS));
-        builder.environment().putAll(variables);
-        return builder;
-    }
-
-    private static void assertSucceeds(String script) {
-        try {
-            Process process = shell(script).redirectErrorStream(true).start();
-            String output =
-                    new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertThat(process.onExit().join().exitValue()).as("%s%n%s", script, output).isZero();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
     private static void assertSucceedsOn(List<String> runtimes, String arguments) {
         assertAll(
-                runtimes.stream().map(runtime -> () -> assertSucceeds(runtime + " " + arguments)));
+                runtimes.stream()
+                        .map(runtime -> () -> shell.assertSucceeds(runtime + " " + arguments)));
     }
 
     /** A failed scenario must not leave its partition to the others. */
@@ -315,7 +270,7 @@ class ClientScenariosTest {
 
     @Test
     void thePytestFixturesRunACluster() {
-        assertSucceeds(
+        shell.assertSucceeds(
                 "PATH=$CLIENTS/..:$PATH " + PYTHONS.getLast() + " -m pytest -q test_fixture.py");
     }
 
@@ -331,40 +286,121 @@ class ClientScenariosTest {
 
     /** Uses a repository of its own, because the sources may be uncommitted, or not a clone. */
     @Test
-    @Tag("long")
-    @Tag("end-to-end")
-    void thePackagesInstallFromAGitUrlWithTheProjectsVersion() {
-        assertSucceeds(
+    void theGuidesCommandsInstallThePackagesWithTheProjectsVersion() throws IOException {
+        shell.assertSucceeds(
                 """
-                mkdir repository app
-                url=git+file://$PWD/repository
+                mkdir repository
                 tar -c -C "$CLIENTS/.." --exclude node_modules --exclude '.*_cache' \\
                     .gitignore LICENSE package.json clients | tar -x -C repository
                 cd repository
                 git init --quiet
                 git add .
                 git -c user.name=test -c user.email=test -c commit.gpgsign=false commit -qm test
-                cd ../app
-                "$PYTHON" -m pip install --quiet --no-index --no-deps --no-build-isolation \\
-                    --target site "$url#subdirectory=clients/python"
+                """);
+        assertEachCommandInstalls(
+                PYTHON_GUIDE,
+                """
+                pip() { "$PYTHON" -m pip "$@" --no-index --no-deps --no-build-isolation --target site; }
+                COMMAND
                 "$PYTHON" -c 'from coterie import Coterie'
                 diff <(ls site) <(ls ../site)
+                """);
+        assertEachCommandInstalls(
+                TYPESCRIPT_GUIDE,
+                """
                 echo {} >package.json
-                npm install --prefer-offline --no-audit --no-fund "$url"
+                cp ../packages/*.tgz coterie-client-VERSION.tgz
+                COMMAND --prefer-offline --no-audit --no-fund
                 node -e 'new (require("coterie-client").Coterie)([process.env.NODE1])'
                 version() { grep '"version"' "$1/node_modules/coterie-client/package.json"; }
                 diff <(version .) <(version ..)
                 """);
     }
 
+    private static void assertEachCommandInstalls(String guide, String script) throws IOException {
+        for (String line : codeByLanguage(guide).get("sh").lines().toList()) {
+            String command = line.replace("/path/to/coterie", directory + "/repository");
+            new ClientShell(Files.createTempDirectory(directory, "app"), variables)
+                    .assertSucceeds(script.replace("COMMAND", command));
+        }
+    }
+
     @Test
-    void theGuidesShowTheTestedExamples() throws IOException {
-        assertThat(Files.readString(ROOT.resolve("clients/python/README.md")))
-                .contains(Files.readString(directory.resolve("cart.py")))
-                .contains(Files.readString(directory.resolve("checkout.py")));
-        assertThat(Files.readString(ROOT.resolve("clients/typescript/README.md")))
-                .contains(Files.readString(directory.resolve("cart.ts")))
-                .contains(Files.readString(directory.resolve("checkout.ts")));
+    void everyExampleOfThePythonGuideRuns() throws IOException {
+        writeExamples(
+                PYTHON_GUIDE,
+                "py",
+                """
+                import os
+                from coterie import Coterie
+                coterie = Coterie(*os.environ["NODES"].split(","), timeout=60)
+                """);
+        assertSucceedsOn(PYTHONS, "guide.py");
+    }
+
+    @Test
+    void everyExampleOfTheTypeScriptGuideRuns() throws IOException {
+        writeExamples(
+                TYPESCRIPT_GUIDE,
+                "ts",
+                """
+                import { Coterie } from "coterie-client";
+                const coterie = new Coterie(process.env.NODES?.split(",") ?? [], { timeoutMs: 60_000 });
+                """);
+        shell.assertSucceeds("tsc --target es2022 guide.ts");
+        assertSucceedsOn(NODE_RUNTIMES, "guide.js");
+    }
+
+    /**
+     * Omits the cart and the checkout, whose files the scenarios and the clients' own tests run.
+     */
+    private static void writeExamples(String guide, String language, String prelude)
+            throws IOException {
+        Map<String, String> code = codeByLanguage(guide);
+        assertThat(code).as("the kinds of blocks that tests run").containsOnlyKeys("sh", language);
+        String program = code.get(language);
+        for (String module : List.of("cart.", "checkout.")) {
+            String tested = Files.readString(directory.resolve(module + language));
+            assertThat(program).contains(tested);
+            program = program.replace(tested, "");
+        }
+        Files.writeString(directory.resolve("guide." + language), prelude + program);
+    }
+
+    @Test
+    void everyExampleOfTheJavaGuideRunsAsJava17() throws Exception {
+        if (!variables.containsKey("SECURE")) {
+            startSecureNode();
+        }
+        Map<String, String> code = codeByLanguage(JAVA_GUIDE);
+        assertThat(code).as("Java, and fragments of a POM").containsOnlyKeys("java", "xml");
+        Files.writeString(
+                directory.resolve("Guide.java"),
+                """
+                import coterie.client.*;
+                import java.nio.file.*;
+                import java.time.*;
+                import java.util.*;
+                class Guide { public static void main(String[] arguments) throws Exception { %s } }
+                """
+                        .formatted(
+                                code.get("java")
+                                        .replaceAll("https://[^\"]+", variables.get("SECURE"))));
+        shell.assertSucceeds(
+                """
+                cp ca ca.pem
+                COTERIE_TOKEN=$TOKEN "$JAVA" -XX:TieredStopAtLevel=1 --source 17 -cp "$COTERIE_CLASSPATH" Guide.java
+                """);
+    }
+
+    /** Joins the page's code blocks of each language. */
+    private static Map<String, String> codeByLanguage(String page) throws IOException {
+        return CODE_BLOCK
+                .matcher(Files.readString(ROOT.resolve(page)))
+                .results()
+                .collect(
+                        Collectors.toMap(
+                                block -> block.group(1), block -> block.group(2), String::concat));
     }
 
     private static void run(String step) throws Exception {
