@@ -23,6 +23,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -148,6 +149,33 @@ class ProxiesTest {
                     .contains("urn:coterie:problem");
             assertThat(send("PUT", proxy.url() + "/v1/kv/b/k", "x".repeat((1 << 20) + 1)).body())
                     .contains("value-too-large");
+        }
+    }
+
+    /** Each resend could add an entry to the context. A typical nginx allows 4 KB of headers. */
+    @Test
+    void aKeyStaysReadableThroughNginxAfterAThousandResends() throws Exception {
+        String path = "/v1/kv/resent/hot";
+        Random ids = new Random(1);
+        try (ReverseProxy documented = proxy(Setup.DOCUMENTED_NGINX);
+                ReverseProxy typical = proxy(Setup.TYPICAL_NGINX)) {
+            HttpResponse<String> written = send("PUT", documented.url() + path, "0");
+            for (int i = 1; i <= 1_000; i++) {
+                written =
+                        send(
+                                "PUT",
+                                documented.url() + path,
+                                Integer.toString(i),
+                                "Coterie-Context: "
+                                        + written.headers()
+                                                .firstValue("Coterie-Context")
+                                                .orElseThrow(),
+                                "Coterie-Attempt: %016x.2".formatted(ids.nextLong()));
+                assertThat(written.statusCode()).as(written.body()).isEqualTo(204);
+                assertThat(written.headers().firstValue("Coterie-Ignored")).isEmpty();
+            }
+            assertThat(send("GET", documented.url() + path, "").body()).isEqualTo("1000");
+            assertThat(send("GET", typical.url() + path, "").body()).isEqualTo("1000");
         }
     }
 
