@@ -1,5 +1,6 @@
 package coterie.cli.testkit;
 
+import coterie.ring.await.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import java.util.function.ToLongFunction;
 
 /**
  * A TCP proxy in front of a node's peer port, which simulates network partitions. It identifies the
- * calling node from the handshake, and closes the connections of blocked callers.
+ * calling node from the handshake, and stalls or closes the connections of blocked callers.
  */
 final class PartitionProxy implements AutoCloseable {
 
@@ -84,9 +85,8 @@ final class PartitionProxy implements AutoCloseable {
                 return;
             }
             consumed.writeTo(outbound.getOutputStream());
-            long delay = delayNanos.applyAsLong(caller);
-            Thread reverseCopy = Thread.ofVirtual().start(() -> copy(outbound, inbound, delay));
-            copy(inbound, outbound, delay);
+            Thread reverseCopy = Thread.ofVirtual().start(() -> copy(outbound, inbound, caller));
+            copy(inbound, outbound, caller);
             reverseCopy.join();
         } catch (IOException e) {
             close(inbound);
@@ -117,13 +117,15 @@ final class PartitionProxy implements AutoCloseable {
         return new String(name, StandardCharsets.UTF_8);
     }
 
-    private static void copy(Socket from, Socket to, long delay) {
+    private void copy(Socket from, Socket to, String caller) {
+        long delay = delayNanos.applyAsLong(caller);
         // One thread writes, so the bytes keep their order.
         try (ExecutorService writer =
                 Executors.newSingleThreadExecutor(Thread.ofVirtual().factory())) {
             InputStream in = from.getInputStream();
             byte[] bytes = new byte[64 * 1024];
             for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
+                Await.until("the partition ends", () -> !isBlocked.test(caller) || to.isClosed());
                 if (delay == 0) {
                     to.getOutputStream().write(bytes, 0, read);
                 } else {

@@ -225,6 +225,11 @@ public final class PartitionableCluster implements AutoCloseable {
         Stream.of(proxies).forEach(PartitionProxy::closeBlockedConnections);
     }
 
+    /** Like {@link #isolateFirstNodes}, but open connections stall, so no node notices at once. */
+    public void silenceFirstNodes(int count) {
+        splitIndex = count;
+    }
+
     /** Ends the network partition. */
     public void heal() {
         splitIndex = 0;

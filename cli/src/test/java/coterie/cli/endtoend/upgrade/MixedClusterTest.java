@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.linesOf;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
+import coterie.cli.endtoend.clients.OwnKeysLoad;
 import coterie.cli.endtoend.features.FeedEndToEndTest;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
@@ -225,6 +226,41 @@ class MixedClusterTest {
     @Test
     void version060IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
         assertRollingUpgradeAndRollback("0.6.0", ClusterVersion.V0_6);
+    }
+
+    /** Old clients and old nodes may keep both attempts of a write, so extra values are allowed. */
+    @Test
+    void releasedAndCurrentClientsLoseNothingAndFailNoCallDuringAnUpgrade() throws Exception {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3);
+                OwnKeysLoad load = new OwnKeysLoad(directory, cluster)) {
+            String jars = "target/launcher/node";
+            for (String release : List.of("0.5.0", "0.6.0")) {
+                load.install(
+                        release,
+                        ReleasedBuild.checkout(release),
+                        ReleasedBuild.classPath(release, jars));
+            }
+            String releasedClassPath = ReleasedBuild.classPath("0.6.0", jars);
+            IntStream.range(0, 3).forEach(node -> cluster.setClassPath(node, releasedClassPath));
+            cluster.startAll();
+            awaitSafe(cluster);
+            load.start(1);
+            for (int node = 0; node < 3; node++) {
+                cluster.process(node).terminate();
+                assertThat(cluster.process(node).exitStatus()).isZero();
+                cluster.setClassPath(node, null);
+                cluster.start(node);
+                awaitSafe(cluster);
+                load.awaitProgress();
+            }
+            await("the upgrade is final", () -> isUpgradeFinal(cluster));
+
+            assertThat(load.stop().entrySet())
+                    .filteredOn(stored ->
+                            !stored.getValue()
+                                    .containsAll(OwnKeysLoad.expectedValues(stored.getKey())))
+                    .isEmpty();
+        }
     }
 
     /**

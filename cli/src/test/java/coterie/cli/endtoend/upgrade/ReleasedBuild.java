@@ -46,6 +46,11 @@ final class ReleasedBuild {
         return clone.resolve(jars) + "/*";
     }
 
+    /** Returns the directory in which {@link #classPath} has built that version. */
+    static Path checkout(String version) {
+        return BUILDS.resolve(version);
+    }
+
     private static void runOrFail(Path directory, String... command)
             throws IOException, InterruptedException {
         boolean succeeded = run(directory, command);
