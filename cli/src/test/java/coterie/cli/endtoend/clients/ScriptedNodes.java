@@ -209,6 +209,7 @@ final class ScriptedNodes {
             case "old", "new" -> {
                 request.response().putHeader("ETag", "\"" + response + "\"");
                 request.response().putHeader("Coterie-Version", response);
+                request.response().putHeader("Coterie-Context", response);
                 respond(request, 200, "[\"" + response + "\"]");
             }
             case "page" -> feedPage(request);
