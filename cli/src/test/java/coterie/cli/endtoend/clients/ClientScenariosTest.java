@@ -256,8 +256,17 @@ class ClientScenariosTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "inputs.py", "calls.py", "transport.py",
-                "inputs.js", "calls.js", "transport.js"
+                "inputs.py",
+                "calls.py",
+                "transport.py",
+                "lifetimes.py",
+                "inputs.js",
+                "calls.js",
+                "transport.js",
+                "endings.js",
+                "memory.js",
+                "resends.js",
+                "waiting.js"
             })
     void aClientsOwnTestsPass(String program) {
         assertSucceedsOn(program.endsWith(".py") ? PYTHONS : NODE_RUNTIMES, program);
