@@ -206,6 +206,10 @@ public final class Batch {
             this.isPartial = isPartial;
         }
 
+        boolean isUnknown() {
+            return failure != null && failure.mayHaveApplied();
+        }
+
         Result asPartial() {
             return new Result(item, values, context, failure, resent, true);
         }

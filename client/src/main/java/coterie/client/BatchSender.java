@@ -71,7 +71,12 @@ final class BatchSender {
     private CompletableFuture<Void> sendInOrder(List<Integer> group) {
         CompletableFuture<Void> sent = CompletableFuture.completedFuture(null);
         for (List<Integer> part : splitIntoParts(group)) {
-            sent = sent.thenCompose(ignored -> send(part, 1));
+            boolean hasRepeatablePut =
+                    part.stream()
+                            .map(items::get)
+                            .anyMatch(item -> item.value() != null && item.isRepeatable());
+            AttemptTag tag = hasRepeatablePut ? client.newAttemptTag() : null;
+            sent = sent.thenCompose(ignored -> send(part, tag, 1));
         }
         return sent;
     }
@@ -99,7 +104,8 @@ final class BatchSender {
         return parts;
     }
 
-    private CompletableFuture<Void> send(List<Integer> part, int attempt) {
+    private CompletableFuture<Void> send(
+            List<Integer> part, @Nullable AttemptTag tag, int attempt) {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         part.forEach(i -> body.writeBytes(Objects.requireNonNull(items.get(i).line())));
         Request request =
@@ -110,24 +116,25 @@ final class BatchSender {
                 client.withTimeout(
                         client.timeout().multipliedBy(1 + part.size() / REQUESTS_PER_TIMEOUT));
         boolean isRead = part.stream().allMatch(i -> items.get(i).isRead());
-        Call.Plan plan =
-                new Call.Plan(
+        CallPlan plan =
+                new CallPlan(
                         isRead ? Set.of(Mode.READ_ONLY) : Set.of(),
                         // A retry does not insist on the replica that has failed.
                         attempt == 1 ? items.get(part.get(0)).target() : request.target(),
-                        mode -> mayResend(mode, part));
+                        mode -> mayResend(mode, part),
+                        tag);
         return partClient
                 .send(request, plan)
                 .handle((response, failure) ->
                         failure == null
-                                ? recordResults(part, response)
+                                ? recordResults(part, response, tag)
                                 : recordFailure(part, CoterieException.of(failure)))
                 .thenCompose(this::retriableRequests)
                 .thenCompose(retries ->
                         retries.isEmpty() || attempt >= client.attempts()
                                 ? CompletableFuture.completedFuture(null)
                                 : Threads.pause(RETRY_PAUSE.plus(RetryPauses.afterFailure(attempt)))
-                                        .thenCompose(ignored -> send(retries, attempt + 1)));
+                                        .thenCompose(ignored -> send(retries, tag, attempt + 1)));
     }
 
     /**
@@ -155,8 +162,7 @@ final class BatchSender {
     }
 
     private boolean isUnknown(int i) {
-        return results[i] != null
-                && results[i].failure().filter(CoterieException::mayHaveApplied).isPresent();
+        return results[i] != null && results[i].isUnknown();
     }
 
     /** Whether all of these requests may be sent again after an unknown outcome. */
@@ -177,12 +183,14 @@ final class BatchSender {
     }
 
     /** Stores the results, and returns the requests to consider for a retry. */
-    private List<Integer> recordResults(List<Integer> part, Response response) {
+    private List<Integer> recordResults(
+            List<Integer> part, Response response, @Nullable AttemptTag tag) {
         if (response.status() != 200) {
             return recordFailure(part, response.problem());
         }
         byte[] body = response.body();
         int from = 0;
+        boolean hasUnknownOutcome = false;
         for (int position = 0; position < part.size(); position++) {
             int to = from;
             while (to < body.length && body[to] != '\n') {
@@ -190,16 +198,18 @@ final class BatchSender {
             }
             try {
                 int i = part.get(position);
-                store(
-                        i,
-                        parseResult(items.get(i), Arrays.copyOfRange(body, from, to)),
-                        response.earlierAttemptMayHaveApplied());
+                Result result = parseResult(items.get(i), Arrays.copyOfRange(body, from, to));
+                hasUnknownOutcome |= result.isUnknown();
+                store(i, result, response.earlierAttemptMayHaveApplied());
             } catch (IOException | UncheckedIOException e) {
                 return recordFailure(
                         part.subList(position, part.size()),
                         CoterieException.unreachable("the response is incomplete", e, true));
             }
             from = Math.min(to + 1, body.length);
+        }
+        if (hasUnknownOutcome && tag != null) {
+            tag.onUnknownOutcome();
         }
         return part;
     }

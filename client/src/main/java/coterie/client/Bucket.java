@@ -200,7 +200,11 @@ public final class Bucket<T> {
     private CompletableFuture<Response> sendRepeatable(Request write) {
         return client.send(
                 write,
-                new Call.Plan(Set.of(), write.target(), mode -> client.mayResendTo(name, mode)));
+                new CallPlan(
+                        Set.of(),
+                        write.target(),
+                        mode -> client.mayResendTo(name, mode),
+                        write.method().equals("PUT") ? client.newAttemptTag() : null));
     }
 
     /** Writes without a read. The value becomes a sibling of any existing one. */

@@ -17,7 +17,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -27,35 +26,19 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One request across all its attempts. A slow attempt may get a second one beside it, called a
- * hedge. The first final response wins, and an attempt that fails leaves the retry to the other.
+ * hedge. The first final response wins, and an attempt that fails leaves the retry to the other. A
+ * write with an {@link AttemptTag} has one attempt at a time: if the older one won, the newer one
+ * could still arrive after a delete.
  *
  * <p>The attempts pool their timeouts into one deadline, which also bounds the queue and probes.
  * Otherwise a write that leaves the queue just in time would end with an unknown outcome.
  */
 final class Call {
-
-    /**
-     * How a request is sent.
-     *
-     * @param routeBy the target whose replicas are preferred
-     * @param mayResend finds out whether a write that is not idempotent may be repeated anyway,
-     *     with requests of the given mode
-     */
-    record Plan(
-            Set<Mode> modes, String routeBy, Function<Mode, CompletableFuture<Boolean>> mayResend) {
-        static Plan of(Request request, Mode... modes) {
-            return new Plan(
-                    Set.of(modes),
-                    request.target(),
-                    mode -> CompletableFuture.completedFuture(false));
-        }
-    }
 
     /** Half of the time for which the cluster deduplicates request ids. */
     private static final Duration MAX_RETRY_WINDOW = Duration.ofMinutes(5);
@@ -79,8 +62,9 @@ final class Call {
     private final HttpRequest.Builder httpRequest;
     private final Duration timeout;
     private final Duration exchangeTimeout;
-    private final Plan plan;
+    private final CallPlan plan;
     private final Resends resends;
+    private final @Nullable AttemptTag tag;
     private final boolean isRead;
     private final boolean isQueued;
     private final boolean isKeyRead;
@@ -105,7 +89,7 @@ final class Call {
             RequestDispatcher dispatcher,
             Request request,
             Duration timeout,
-            Plan plan,
+            CallPlan plan,
             Resends resends) {
         this.dispatcher = dispatcher;
         this.transport = dispatcher.transport;
@@ -117,6 +101,10 @@ final class Call {
         this.isRead = request.isRead() || plan.modes().contains(Mode.READ_ONLY);
         this.resends =
                 !isRead && request.target().startsWith("/v1/kv/") ? resends : Resends.DEFAULT;
+        this.tag =
+                request.isUntaggedMapUpdate() && isAlwaysResent() && dispatcher.attempts() > 1
+                        ? new AttemptTag()
+                        : plan.tag();
         this.isQueued = !plan.modes().contains(Mode.UNQUEUED);
         this.isKeyRead =
                 isRead
@@ -331,18 +319,22 @@ final class Call {
 
     private HttpResponse<InputStream> exchange(Endpoint node) throws IOException, TimeoutException {
         long startNanos = System.nanoTime();
+        HttpRequest.Builder builder = HttpClients.withBody(httpRequest, request);
+        if (tag != null) {
+            builder.setHeader(AttemptTag.HEADER, tag.headerValue());
+        }
+        CompletableFuture<Void> abortAttempt = abort.copy();
         if (nodes.usesProbes()) {
-            checkAfter(isQueued ? dispatcher.hedges.delay() : CHECK_INTERVAL, node);
+            checkAfter(isQueued ? dispatcher.hedges.delay() : CHECK_INTERVAL, node, abortAttempt);
         }
         try {
             HttpResponse<InputStream> response =
                     transport.exchange(
-                            node.address(
-                                    HttpClients.withBody(httpRequest, request), request.target()),
+                            node.address(builder, request.target()),
                             min(exchangeTimeout, timeLeft()),
                             connectTimeout(),
                             plan.modes().contains(Mode.STREAMED),
-                            abort);
+                            abortAttempt);
             node.onResponse(response);
             if (isKeyRead) {
                 dispatcher.hedges.onRead(System.nanoTime() - startNanos);
@@ -358,9 +350,10 @@ final class Call {
         return hasAttemptsLeft() ? Endpoint.PROBE_TIMEOUT : timeout;
     }
 
-    private synchronized void checkAfter(Duration delay, Endpoint node) {
+    private synchronized void checkAfter(
+            Duration delay, Endpoint node, CompletableFuture<Void> abortAttempt) {
         stopChecks(node);
-        nextChecks.put(node, Threads.schedule(delay, () -> check(node)));
+        nextChecks.put(node, Threads.schedule(delay, () -> check(node, abortAttempt)));
     }
 
     private synchronized void stopChecks(Endpoint node) {
@@ -376,12 +369,12 @@ final class Call {
      * all connections, so their rescue bypasses the queue. A sick node must not overtake a healthy
      * one, because its response may be stale.
      */
-    private synchronized void check(Endpoint node) {
+    private synchronized void check(Endpoint node, CompletableFuture<Void> abortAttempt) {
         if (!nextChecks.containsKey(node) || transport.isClosed()) {
             return;
         }
         Duration interval = isQueued ? CHECK_INTERVAL : Endpoint.PROBE_INTERVAL;
-        checkAfter(interval, node);
+        checkAfter(interval, node, abortAttempt);
         node.probeAtMostEvery(interval);
         boolean isFrozen = node.isFrozen();
         // A long poll could wait in vain on a sick node.
@@ -399,9 +392,13 @@ final class Call {
                 && (isFrozen
                         ? mayResend(Mode.UNQUEUED).getNow(false)
                         : missesChanges ? !other.isSick() : tryHedge(node, other))) {
-            isHedged = true;
-            countAttempt(other);
-            enqueue(() -> sendTo(other), isQueued && !isFrozen);
+            if (tag != null) {
+                abortAttempt.complete(null);
+            } else {
+                isHedged = true;
+                countAttempt(other);
+                enqueue(() -> sendTo(other), isQueued && !isFrozen);
+            }
         }
     }
 
@@ -444,7 +441,7 @@ final class Call {
                         System.nanoTime()
                                 + wait.plus(RetryPauses.afterFailure(tried.size())).toNanos());
             }
-            retryOr(response.problem(), () -> finish(deliver));
+            retryOr(response.hasUnknownOutcome(), () -> finish(deliver));
         } else {
             finish(deliver);
         }
@@ -460,16 +457,18 @@ final class Call {
                                 && FailureText.causedBy(cause, CertificateException.class));
         node.onFailure();
         failures.put(node.url, node.url + ": " + FailureText.of(node.url, cause));
+        boolean isUnknown = !(wasNotSent || isRead);
         CoterieException unreachable =
                 CoterieException.unreachable(
-                        String.join("; ", failures.values()),
-                        cause,
-                        mayHaveApplied || !(wasNotSent || isRead));
-        retryOr(unreachable, () -> fail(unreachable));
+                        String.join("; ", failures.values()), cause, mayHaveApplied || isUnknown);
+        retryOr(isUnknown, () -> fail(unreachable));
     }
 
-    private void retryOr(CoterieException failure, Runnable giveUp) {
-        mayHaveApplied = failure.mayHaveApplied();
+    private void retryOr(boolean isOutcomeUnknown, Runnable giveUp) {
+        mayHaveApplied |= isOutcomeUnknown;
+        if (isOutcomeUnknown && tag != null) {
+            tag.onUnknownOutcome();
+        }
         Duration pause = RetryPauses.afterFailure(tried.size());
         if (isHedged) {
             isHedged = false;

@@ -254,10 +254,14 @@ public final class Coterie implements AutoCloseable {
         return minTimeout.compareTo(timeout) > 0 ? view.withTimeout(minTimeout) : view;
     }
 
-    /** Returns a view of this client that adds a header to each request. */
+    /**
+     * Returns a view of this client that adds a header to each request. It ignores {@code
+     * Coterie-Attempt}, which must differ for each write.
+     */
     public Coterie with(String header, String value) {
         Map<String, String> updated = copyOfHeaders();
         updated.put(header, Objects.requireNonNull(value, header + " is null"));
+        updated.remove(AttemptTag.HEADER);
         return new Coterie(dispatcher, updated, timeout, resends, failsOnPartial);
     }
 
@@ -428,7 +432,7 @@ public final class Coterie implements AutoCloseable {
 
     /** Sends any request of the HTTP API. An error response is returned, not thrown. */
     public CompletableFuture<Response> send(Request request) {
-        return send(request, Call.Plan.of(request));
+        return send(request, CallPlan.of(request));
     }
 
     CompletableFuture<Response> sendLongPoll(Request request, Duration wait) {
@@ -438,10 +442,10 @@ public final class Coterie implements AutoCloseable {
     }
 
     CompletableFuture<Response> send(Request request, RequestDispatcher.Mode... modes) {
-        return send(request, Call.Plan.of(request, modes));
+        return send(request, CallPlan.of(request, modes));
     }
 
-    CompletableFuture<Response> send(Request request, Call.Plan plan) {
+    CompletableFuture<Response> send(Request request, CallPlan plan) {
         return dispatcher.send(request.withDefaults(headers), timeout, plan, resends);
     }
 
@@ -470,6 +474,11 @@ public final class Coterie implements AutoCloseable {
 
     boolean resendsWrites() {
         return attempts() > 1 && !dispatcher.nodes.routing().isPlain();
+    }
+
+    /** Returns null if this view resends no puts. */
+    @Nullable AttemptTag newAttemptTag() {
+        return resendsWrites() && resends.areAllowed() ? new AttemptTag() : null;
     }
 
     /**

@@ -48,9 +48,16 @@ public record Request(String method, String target, Map<String, String> headers,
                         && target.matches("/v1/(kv|strong)/.*")
                         && !headers.containsKey("If-Match"))
                 || target.startsWith("/v1/transactions/")
-                || ((target.startsWith("/v1/strong/")
-                                || (method.equals("POST") && target.startsWith("/v1/kv/")))
+                || ((target.startsWith("/v1/strong/") || isMapUpdate())
                         && headers.containsKey("Coterie-Request-Id"));
+    }
+
+    private boolean isMapUpdate() {
+        return method.equals("POST") && target.startsWith("/v1/kv/");
+    }
+
+    boolean isUntaggedMapUpdate() {
+        return isMapUpdate() && !headers.containsKey(AttemptTag.HEADER);
     }
 
     /** Percent-encodes text for use in a path or query. */

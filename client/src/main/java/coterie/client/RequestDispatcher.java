@@ -66,7 +66,7 @@ final class RequestDispatcher {
                                 send(
                                         request,
                                         DISCOVERY_TIMEOUT,
-                                        Call.Plan.of(request, Mode.UNQUEUED),
+                                        CallPlan.of(request, Mode.UNQUEUED),
                                         Resends.DEFAULT));
     }
 
@@ -102,7 +102,7 @@ final class RequestDispatcher {
      * @throws IllegalArgumentException if HTTP cannot carry the request's target or a header
      */
     CompletableFuture<Response> send(
-            Request request, Duration timeout, Call.Plan plan, Resends resends) {
+            Request request, Duration timeout, CallPlan plan, Resends resends) {
         CompletableFuture<Response> result =
                 new Call(this, request, timeout, plan, resends).start();
         if (nodes.routing().isDirect()) {

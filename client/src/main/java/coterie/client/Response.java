@@ -223,4 +223,9 @@ public final class Response {
     CoterieException problem() {
         return CoterieException.of(status(), json(), isRead, earlierAttemptMayHaveApplied);
     }
+
+    /** Whether this error leaves the outcome of its own attempt unknown. */
+    boolean hasUnknownOutcome() {
+        return CoterieException.of(status(), json(), isRead, false).mayHaveApplied();
+    }
 }

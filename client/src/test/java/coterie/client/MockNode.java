@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,7 +26,7 @@ final class MockNode implements AutoCloseable {
     /**
      * @param line the method and the path
      */
-    record Received(String line, URI target, Headers headers) {}
+    record Received(String line, URI target, Headers headers, String body) {}
 
     final Queue<Received> received = new ConcurrentLinkedQueue<>();
     final Map<String, String> documents =
@@ -32,6 +34,10 @@ final class MockNode implements AutoCloseable {
     final Map<String, String> headers =
             new ConcurrentHashMap<>(Map.of("Coterie-Region", "home", "Coterie-Context", "seen"));
     final CompletableFuture<Void> resumed = new CompletableFuture<>();
+
+    /** The next responses about keys, batches, feeds and locks: "drop", "hold" or "STATUS BODY". */
+    private final Queue<String> script = new ConcurrentLinkedQueue<>();
+
     volatile int status = 200;
     volatile Predicate<String> holds = line -> false;
     volatile Predicate<String> drops = line -> false;
@@ -58,23 +64,55 @@ final class MockNode implements AutoCloseable {
         return received.stream().filter(request -> request.line().contains(text)).count();
     }
 
+    void respondWith(String... responses) {
+        script.addAll(List.of(responses));
+    }
+
+    /** The values of a header, in the requests that had it. */
+    List<String> valuesOf(String header) {
+        return received.stream()
+                .map(request -> request.headers().getFirst(header))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    synchronized void awaitCount(String text, int count) throws InterruptedException {
+        while (count(text) < count) {
+            wait();
+        }
+    }
+
+    private synchronized void add(Received request) {
+        received.add(request);
+        notifyAll();
+    }
+
     private void serve(HttpExchange exchange) throws IOException {
         try (exchange) {
             String path = exchange.getRequestURI().getPath();
             String line = exchange.getRequestMethod() + " " + path;
-            exchange.getRequestBody().readAllBytes();
-            received.add(
-                    new Received(line, exchange.getRequestURI(), exchange.getRequestHeaders()));
-            if (holds.test(line)) {
+            String text = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            String scripted = path.matches("/(health|v1/buckets)/.*") ? null : script.poll();
+            add(new Received(line, exchange.getRequestURI(), exchange.getRequestHeaders(), text));
+            if (holds.test(line) || "hold".equals(scripted)) {
                 resumed.join();
             }
-            if (!drops.test(line)) {
-                byte[] body = documents.getOrDefault(path, "").replace('\'', '"').getBytes(UTF_8);
-                headers.forEach(exchange.getResponseHeaders()::set);
-                exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
-                exchange.getResponseBody().write(body);
+            if (scripted == null && !drops.test(line)) {
+                respond(exchange, status, documents.getOrDefault(path, ""));
+            } else if (scripted != null && Character.isDigit(scripted.charAt(0))) {
+                respond(
+                        exchange,
+                        Integer.parseInt(scripted.substring(0, 3)),
+                        scripted.substring(3).strip());
             }
         }
+    }
+
+    private void respond(HttpExchange exchange, int code, String document) throws IOException {
+        byte[] body = document.replace('\'', '"').getBytes(UTF_8);
+        headers.forEach(exchange.getResponseHeaders()::set);
+        exchange.sendResponseHeaders(code, body.length == 0 ? -1 : body.length);
+        exchange.getResponseBody().write(body);
     }
 
     @Override

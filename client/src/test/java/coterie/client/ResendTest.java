@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -135,5 +136,32 @@ class ResendTest {
         dropFirstWrite();
         lock.release().join();
         assertThat(node.count("DELETE")).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"add", "map", "raw map", "batch"})
+    void eachCallHasANewIdWhoseNumberRisesOnlyAfterAnUnknownOutcome(String kind) {
+        node.documents.put("/v1/batch", "{'status':204}");
+        node.respondWith("drop", "429", "504");
+        try (Coterie view = Coterie.of(node.url()).with("coterie-attempt", "0123456789abcdef.7")) {
+            for (int call = 0; call < 2; call++) {
+                CompletableFuture<?> write =
+                        switch (kind) {
+                            case "add" -> bucket.withClient(view).add("k", "v");
+                            case "map" ->
+                                    view.maps("b").update("k", map -> map.enable("a").once("id"));
+                            case "batch" -> view.batch().add(bucket, "k", "v").sendOrFail();
+                            default ->
+                                    view.send(
+                                            bucket.request("POST", "k")
+                                                    .with("Coterie-Request-Id", "id"));
+                        };
+                write.join();
+            }
+        }
+        List<String> tags = node.valuesOf("Coterie-Attempt");
+        String id = tags.get(0).substring(0, 16);
+        assertThat(tags).hasSize(5).startsWith(id + ".1", id + ".2", id + ".2", id + ".3");
+        assertThat(tags.get(4)).matches("[0-9a-f]{16}\\.1").doesNotStartWith(id);
     }
 }
