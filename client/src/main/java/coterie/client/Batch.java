@@ -6,9 +6,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,13 +44,20 @@ public final class Batch {
         String target() {
             return bucket.request("GET", key).target();
         }
+
+        Item asUnrepeatable() {
+            return new Item(bucket, key, isRead, false, value, line);
+        }
     }
 
     private final Coterie client;
-    private final List<Item> items = new ArrayList<>();
 
-    /** A later write of these keys is not resent, because the repeated read would see it. */
-    private final Set<List<String>> readKeys = new HashSet<>();
+    /**
+     * The requests that have not succeeded, by position. The client's threads remove the others.
+     */
+    private final Map<Long, Item> pending = new ConcurrentSkipListMap<>();
+
+    private long nextPosition;
 
     Batch(Coterie client) {
         this.client = client;
@@ -55,7 +65,7 @@ public final class Batch {
 
     /** Adds a {@linkplain Bucket#get read}. */
     public Batch get(Bucket<?> bucket, String key) {
-        readKeys.add(List.of(bucket.name(), key));
+
         return append("get", bucket, key, null, null);
     }
 
@@ -90,7 +100,7 @@ public final class Batch {
     public <T> Batch delete(Bucket<T> bucket, Versioned<T> previous) {
         if (previous.version() == null) {
             // A delete without a context would also remove values written after the read.
-            items.add(new Item(bucket, previous.key(), false, true, null, null));
+            pending.put(nextPosition++, new Item(bucket, previous.key(), false, true, null, null));
             return this;
         }
         return append("delete", bucket, previous.key(), previous.version(), null);
@@ -107,9 +117,11 @@ public final class Batch {
      */
     public Batch update(MapBucket maps, String key, Consumer<MapChanges> changes) {
         ObjectNode entry = newEntry("update", maps.bucket(), key);
-        MapChanges.of(changes).addTo(entry);
+        MapChanges.of(changes, () -> UUID.randomUUID().toString()).addTo(entry);
         maps.bucket().expiry().addTo(entry);
-        items.add(new Item(maps.bucket(), key, false, false, null, (entry + "\n").getBytes(UTF_8)));
+        pending.put(
+                nextPosition++,
+                new Item(maps.bucket(), key, false, false, null, (entry + "\n").getBytes(UTF_8)));
         return this;
     }
 
@@ -140,14 +152,13 @@ public final class Batch {
             bucket.expiry().addTo(entry);
         }
         boolean isRead = entry.path("op").asText().equals("get");
-        items.add(
+        pending.put(
+                nextPosition++,
                 new Item(
                         bucket,
                         key,
                         isRead,
-                        isRead
-                                || !(entry.has("overwrite")
-                                        || readKeys.contains(List.of(bucket.name(), key))),
+                        !entry.has("overwrite"),
                         value,
                         (entry + "\n").getBytes(UTF_8)));
         return this;
@@ -159,18 +170,37 @@ public final class Batch {
      * of maps are not resent after an unknown outcome. The options of the client that created the
      * batch apply.
      *
-     * @return a result for each request, in order; check each one, because the future does not fail
+     * <p>The batch keeps exactly the requests that have not succeeded, also if the call is
+     * cancelled or still running. Calling this again sends only those, and any that were added
+     * since.
+     *
+     * @return a result for each request of this call, in order; check each one, because the future
+     *     does not fail
      */
     public CompletableFuture<List<Result>> send() {
-        return new BatchSender(client, List.copyOf(items)).send();
+        List<Long> positions = new ArrayList<>();
+        List<Item> items = new ArrayList<>();
+        // A later write of these keys is not resent, because the repeated read would see it.
+        Set<List<String>> readKeys = new HashSet<>();
+        pending.forEach((position, item) -> {
+            List<String> key = List.of(item.bucket().name(), item.key());
+            if (item.isRead()) {
+                readKeys.add(key);
+            }
+            positions.add(position);
+            items.add(!item.isRead() && readKeys.contains(key) ? item.asUnrepeatable() : item);
+        });
+        return new BatchSender(client, items, i -> pending.remove(positions.get(i))).send();
     }
 
     /** Like {@link #send}, but fails with the first request's failure, if there is one. */
     public CompletableFuture<List<Result>> sendOrFail() {
-        return send().thenApply(results -> {
-            results.forEach(Result::requireSuccess);
-            return results;
-        });
+        return Cancellation.map(
+                send(),
+                results -> {
+                    results.forEach(Result::requireSuccess);
+                    return results;
+                });
     }
 
     /** The result of one request. */

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,8 +45,14 @@ final class BatchSender {
     private final Coterie client;
     private final List<Item> items;
     private final Result[] results;
+    private final IntConsumer onSuccess;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    BatchSender(Coterie client, List<Item> items) {
+    /**
+     * @param onSuccess receives the index of each item as soon as it has succeeded
+     */
+    BatchSender(Coterie client, List<Item> items, IntConsumer onSuccess) {
+        this.onSuccess = onSuccess;
         this.client = client;
         this.items = items;
         this.results = new Result[items.size()];
@@ -61,24 +68,35 @@ final class BatchSender {
                     replicas.computeIfAbsent(items.get(i).target(), client::firstReplicaOf);
             groups.computeIfAbsent(replica, url -> new ArrayList<>()).add(i);
         }
-        return CompletableFuture.allOf(
+        CompletableFuture<Void> all =
+                CompletableFuture.allOf(
                         groups.values().stream()
                                 .map(this::sendInOrder)
-                                .toArray(CompletableFuture<?>[]::new))
-                .thenApply(ignored -> List.of(results));
+                                .toArray(CompletableFuture<?>[]::new));
+        Cancellation.propagate(all, ended);
+        return Cancellation.map(all, ignored -> List.of(results));
     }
 
+    /** Chains plain stages, which complete without recursion however many parts there are. */
     private CompletableFuture<Void> sendInOrder(List<Integer> group) {
         CompletableFuture<Void> sent = CompletableFuture.completedFuture(null);
         for (List<Integer> part : splitIntoParts(group)) {
-            boolean hasRepeatablePut =
-                    part.stream()
-                            .map(items::get)
-                            .anyMatch(item -> item.value() != null && item.isRepeatable());
-            AttemptTag tag = hasRepeatablePut ? client.newAttemptTag() : null;
-            sent = sent.thenCompose(ignored -> send(part, tag, 1));
+            sent = sent.thenCompose(ignored -> ended.isDone() ? ended : send(part));
         }
         return sent;
+    }
+
+    private CompletableFuture<Void> send(List<Integer> part) {
+        boolean hasRepeatablePut =
+                part.stream()
+                        .map(items::get)
+                        .anyMatch(item -> item.value() != null && item.isRepeatable());
+        return endWithBatch(send(part, hasRepeatablePut ? client.newAttemptTag() : null, 1));
+    }
+
+    private <T> CompletableFuture<T> endWithBatch(CompletableFuture<T> step) {
+        Cancellation.propagate(ended, step);
+        return step;
     }
 
     private List<List<Integer>> splitIntoParts(List<Integer> group) {
@@ -88,7 +106,7 @@ final class BatchSender {
         for (int i : group) {
             byte[] line = items.get(i).line();
             if (line == null) {
-                results[i] = new Result(items.get(i), List.of(), null, null);
+                store(i, new Result(items.get(i), List.of(), null, null), false);
                 continue;
             }
             if (part.isEmpty()
@@ -123,18 +141,22 @@ final class BatchSender {
                         attempt == 1 ? items.get(part.get(0)).target() : request.target(),
                         mode -> mayResend(mode, part),
                         tag);
-        return partClient
-                .send(request, plan)
-                .handle((response, failure) ->
+        CompletableFuture<Response> sent = endWithBatch(partClient.send(request, plan));
+        CompletableFuture<List<Integer>> recorded =
+                sent.handle((response, failure) ->
                         failure == null
                                 ? recordResults(part, response, tag)
-                                : recordFailure(part, CoterieException.of(failure)))
-                .thenCompose(this::retriableRequests)
-                .thenCompose(retries ->
+                                : recordFailure(part, CoterieException.of(failure)));
+        return Cancellation.compose(
+                Cancellation.compose(recorded, this::retriableRequests),
+                retries ->
                         retries.isEmpty() || attempt >= client.attempts()
                                 ? CompletableFuture.completedFuture(null)
-                                : Threads.pause(RETRY_PAUSE.plus(RetryPauses.afterFailure(attempt)))
-                                        .thenCompose(ignored -> send(retries, tag, attempt + 1)));
+                                : Cancellation.compose(
+                                        Threads.pause(
+                                                RETRY_PAUSE.plus(
+                                                        RetryPauses.afterFailure(attempt))),
+                                        ignored -> send(retries, tag, attempt + 1)));
     }
 
     /**
@@ -159,6 +181,9 @@ final class BatchSender {
     private void store(int i, Result result, boolean wasPartResent) {
         boolean wasResent = !items.get(i).isRead() && (wasPartResent || isUnknown(i));
         results[i] = wasResent ? result.afterResend() : result;
+        if (result.failure().isEmpty()) {
+            onSuccess.accept(i);
+        }
     }
 
     private boolean isUnknown(int i) {
@@ -176,7 +201,7 @@ final class BatchSender {
             all =
                     all.thenCompose(isSafe ->
                             isSafe
-                                    ? client.mayResendTo(bucket, mode)
+                                    ? endWithBatch(client.mayResendTo(bucket, mode))
                                     : CompletableFuture.completedFuture(false));
         }
         return all;
@@ -215,11 +240,9 @@ final class BatchSender {
     }
 
     private CompletableFuture<List<Integer>> retriableRequests(List<Integer> part) {
-        return mayResend(
-                        Mode.INTERNAL,
-                        part.stream()
-                                .filter(i -> isUnknown(i) && items.get(i).isRepeatable())
-                                .toList())
+        List<Integer> unknown =
+                part.stream().filter(i -> isUnknown(i) && items.get(i).isRepeatable()).toList();
+        return mayResend(Mode.INTERNAL, unknown)
                 .exceptionally(failure -> false)
                 .thenApply(mayResend -> selectRetries(part, mayResend));
     }

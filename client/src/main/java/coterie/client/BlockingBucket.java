@@ -81,9 +81,13 @@ public final class BlockingBucket<T> {
         return await(bucket.range(range));
     }
 
-    /** The keys with this prefix, in byte order. Pages are fetched as the stream is consumed. */
+    /**
+     * The keys with this prefix, in byte order. Pages are fetched as the stream is consumed.
+     * Closing it ends the wait for a page with a {@link
+     * java.util.concurrent.CancellationException}.
+     */
     public Stream<String> keys(String prefix) {
-        return KeyPage.stream(after -> await(bucket.keys(prefix, after)));
+        return KeyPage.stream(after -> bucket.keys(prefix, after), BlockingCoterie::await);
     }
 
     /** See {@link Bucket#expiring}. */

@@ -56,7 +56,7 @@ public final class BlockingMapBucket {
 
     /** See {@link BlockingBucket#keys}. */
     public Stream<String> keys(String prefix) {
-        return KeyPage.stream(after -> await(maps.keys(prefix, after)));
+        return KeyPage.stream(after -> maps.keys(prefix, after), BlockingCoterie::await);
     }
 
     /** See {@link MapBucket#range}. */

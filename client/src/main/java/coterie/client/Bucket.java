@@ -96,8 +96,9 @@ public final class Bucket<T> {
      * @return the new expiry time, or empty if the key has no value
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
-        return client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key)))
-                .thenApply(response -> {
+        return Cancellation.map(
+                client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key))),
+                response -> {
                     client.failIfPartialIsRejected(response.isPartial());
                     return WriteExpiry.reportedExpiry(response);
                 });
@@ -163,15 +164,23 @@ public final class Bucket<T> {
 
     CompletableFuture<Versioned<T>> update(
             String key, Function<Optional<T>, T> change, Executor executor) {
-        return new Bucket<>(
-                        client.with(OVERLAP_HEADER, "true"), name, codec.forUpdate(), merge, expiry)
-                .get(key)
-                .thenComposeAsync(
-                        current ->
-                                put(current, change.apply(current.value()))
-                                        .thenApply(written ->
-                                                reportPartial(written, current.isPartial())),
-                        executor);
+        Bucket<T> exact =
+                new Bucket<>(
+                        client.with(OVERLAP_HEADER, "true"),
+                        name,
+                        codec.forUpdate(),
+                        merge,
+                        expiry);
+        return Cancellation.readThenWrite(
+                exact.get(key),
+                executor,
+                current -> {
+                    T value = change.apply(current.value());
+                    return () ->
+                            Cancellation.map(
+                                    put(current, value),
+                                    written -> reportPartial(written, current.isPartial()));
+                });
     }
 
     private Versioned<T> reportPartial(Versioned<T> written, boolean isPartial) {
@@ -185,12 +194,13 @@ public final class Bucket<T> {
      */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
         RoundedReads.requireExact(previous);
-        return sendRepeatable(
+        return Cancellation.map(
+                sendRepeatable(
                         expiry.addTo(request("PUT", previous.key()))
                                 .with(CONTEXT_HEADER, previous.version())
                                 .with(OVERWRITE_HEADER, previous.version() == null ? "false" : null)
-                                .withBody(codec.contentType(), codec.encode(value)))
-                .thenApply(response ->
+                                .withBody(codec.contentType(), codec.encode(value))),
+                response ->
                         new Versioned<>(
                                 previous.key(),
                                 Optional.of(value),
@@ -252,17 +262,18 @@ public final class Bucket<T> {
     private CompletableFuture<Versioned<T>> replaceAll(
             Request write, Function<Response, Versioned<T>> toResult) {
         if (!client.resendsWrites()) {
-            return replaceAtNode(write, null).thenApply(toResult);
+            return Cancellation.map(replaceAtNode(write, null), toResult);
         }
-        return client.send(Request.of("HEAD", write.target()).with(OVERLAP_HEADER, "true"))
-                .thenCompose(read -> {
+        return Cancellation.compose(
+                client.send(Request.of("HEAD", write.target()).with(OVERLAP_HEADER, "true")),
+                read -> {
                     String partialRead = read.partialRead();
                     if (partialRead != null) {
-                        return replaceAtNode(write, partialRead).thenApply(toResult);
+                        return Cancellation.map(replaceAtNode(write, partialRead), toResult);
                     }
-                    return replaceWhatWasRead(write, read)
-                            .thenApply(response ->
-                                    reportPartial(toResult.apply(response), read.isPartial()));
+                    return Cancellation.map(
+                            replaceWhatWasRead(write, read),
+                            response -> reportPartial(toResult.apply(response), read.isPartial()));
                 });
     }
 
@@ -271,8 +282,9 @@ public final class Bucket<T> {
         if (context != null) {
             // Many concurrent overwrites can reach the sibling limit,
             // which the node's own overwrite cannot.
-            return sendRepeatable(write.with(CONTEXT_HEADER, context))
-                    .thenCompose(response ->
+            return Cancellation.compose(
+                    sendRepeatable(write.with(CONTEXT_HEADER, context)),
+                    response ->
                             response.status() == 409 && !response.earlierAttemptMayHaveApplied()
                                     ? replaceAtNode(write, null)
                                     : CompletableFuture.completedFuture(response));
@@ -285,8 +297,9 @@ public final class Bucket<T> {
     /** A node before 0.7.0 does not describe its read, so the client's read stands for it. */
     private CompletableFuture<Response> replaceAtNode(Request write, @Nullable String clientRead) {
         boolean isDelete = write.method().equals("DELETE");
-        return client.send(write.with(OVERWRITE_HEADER, "true"))
-                .thenApply(response -> {
+        return Cancellation.map(
+                client.send(write.with(OVERWRITE_HEADER, "true")),
+                response -> {
                     String nodeRead = response.header("Coterie-Partial-Read");
                     String read = nodeRead == null ? clientRead : nodeRead;
                     if (hasIgnoredOverwrite(response)
@@ -310,9 +323,10 @@ public final class Bucket<T> {
             // A delete without a context would also remove values written after the read.
             return CompletableFuture.completedFuture(previous);
         }
-        return sendRepeatable(
-                        request("DELETE", previous.key()).with(CONTEXT_HEADER, previous.version()))
-                .thenApply(response ->
+        return Cancellation.map(
+                sendRepeatable(
+                        request("DELETE", previous.key()).with(CONTEXT_HEADER, previous.version())),
+                response ->
                         new Versioned<>(
                                 previous.key(),
                                 Optional.empty(),
@@ -369,7 +383,7 @@ public final class Bucket<T> {
     public CompletableFuture<ChangePage<T>> changes(String cursor, ChangeOptions options) {
         // A change feed always reads a majority, so the node rejects quorum headers.
         return ChangeRequests.readPage(
-                client.withoutConsistencyHeaders()::sendLongPoll,
+                client.withoutConsistencyHeaders().waitingUpTo(options.waitTime()),
                 name,
                 false,
                 cursor,
@@ -379,11 +393,12 @@ public final class Bucket<T> {
 
     /**
      * Waits until a key differs from a previously read version, and reads it. The bucket needs no
-     * change feed. Cancel the result to stop waiting.
+     * change feed. It outlasts any outage, so cancel the result or give it a timeout to stop
+     * waiting.
      */
     public CompletableFuture<Versioned<T>> watch(Versioned<T> previous) {
         return ChangeRequests.watch(
-                client::sendLongPoll,
+                client.waitingUpTo(WaitingCall.UNLIMITED),
                 request("GET", previous.key()),
                 previous,
                 response -> decode(previous.key(), response));

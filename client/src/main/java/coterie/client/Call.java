@@ -1,5 +1,7 @@
 package coterie.client;
 
+import static coterie.client.RetryPauses.min;
+
 import coterie.client.RequestDispatcher.Mode;
 import coterie.client.internal.FailureText;
 import java.io.IOException;
@@ -25,7 +27,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
@@ -42,9 +43,6 @@ final class Call {
 
     /** Half of the time for which the cluster deduplicates request ids. */
     private static final Duration MAX_RETRY_WINDOW = Duration.ofMinutes(5);
-
-    /** A request fails rather than wait longer for a {@code Retry-After}. */
-    private static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(1);
 
     /** Keeps the deadline from overflowing. */
     private static final long MAX_TOTAL_NANOS = Long.MAX_VALUE / 2;
@@ -116,7 +114,7 @@ final class Call {
         this.exchangeTimeout =
                 timeout.plusMillis(request.body().length / MIN_UPLOAD_BYTES_PER_MILLI);
         long attempts = Math.max(1, dispatcher.attempts());
-        long attemptNanos = TimeUnit.NANOSECONDS.convert(exchangeTimeout);
+        long attemptNanos = TimeUnit.NANOSECONDS.convert(exchangeTimeout.plus(plan.nodeWait()));
         this.deadlineNanos =
                 System.nanoTime() + attempts * Math.min(attemptNanos, MAX_TOTAL_NANOS / attempts);
     }
@@ -130,10 +128,6 @@ final class Call {
         return deadlineNanos - System.nanoTime() <= 0;
     }
 
-    private static Duration min(Duration first, Duration second) {
-        return first.compareTo(second) < 0 ? first : second;
-    }
-
     private boolean needsRoom() {
         return isQueued && !plan.modes().contains(Mode.INTERNAL);
     }
@@ -142,18 +136,15 @@ final class Call {
         if (needsRoom() && !transport.tryAccept()) {
             return CompletableFuture.failedFuture(new CompletionException(rejection()));
         }
-        // Only reads and unqueued requests are aborted on cancellation. Aborting another write
-        // would just leave its outcome unknown.
-        if (isRead || !isQueued) {
-            var unused = result.whenComplete((response, failure) -> abort.complete(null));
-        }
+        // The caller ends the call by completing its result.
+        var unused = result.whenComplete((response, failure) -> finish(() -> {}, Runnable::run));
         enqueue(this::attempt, isQueued);
         return result;
     }
 
     private synchronized CoterieException rejection() {
         return transport.isClosed()
-                ? new CoterieException(0, "closed", "the client is closed", mayHaveApplied, null)
+                ? CoterieException.closed(mayHaveApplied)
                 : new CoterieException(
                         0,
                         "overloaded",
@@ -163,26 +154,33 @@ final class Call {
     }
 
     private synchronized void enqueue(Runnable step, boolean waitsForConnection) {
-        AtomicBoolean isWaiting = new AtomicBoolean(true);
-        Future<?> expiry =
-                Threads.schedule(
-                        timeLeft(),
-                        () -> {
-                            if (isWaiting.getAndSet(false)) {
-                                abandonAttempt(notSentInTime());
-                            }
-                        });
-        Runnable task =
-                () -> {
-                    expiry.cancel(false);
-                    if (isWaiting.getAndSet(false)) {
-                        run(step);
-                    }
-                };
+        if (isFinished) {
+            return;
+        }
+        CompletableFuture<Void> dequeued = abort.copy();
         try {
-            transport.execute(task, waitsForConnection, position);
+            Transport.Queued queued =
+                    transport.execute(
+                            () -> {
+                                dequeued.complete(null);
+                                run(step);
+                            },
+                            waitsForConnection,
+                            position);
+            Future<?> expiry =
+                    Threads.schedule(
+                            timeLeft(),
+                            () -> {
+                                if (queued.withdraw()) {
+                                    abandonAttempt(notSentInTime());
+                                }
+                            });
+            var unused =
+                    dequeued.thenRun(() -> {
+                        expiry.cancel(false);
+                        queued.withdraw();
+                    });
         } catch (RejectedExecutionException | OutOfMemoryError e) {
-            expiry.cancel(false);
             abandonAttempt(transport.isClosed() ? rejection() : e);
         }
     }
@@ -212,9 +210,6 @@ final class Call {
         } catch (RuntimeException | Error e) {
             fail(e);
         }
-        if (abort.isDone()) {
-            finish(() -> {});
-        }
     }
 
     private void attempt() {
@@ -223,6 +218,9 @@ final class Call {
         Endpoint node = choose();
         while (node != null && unidentified.contains(node) && !probed.containsKey(node)) {
             probed.put(node, node.isIdentified() ? null : awaitProbe(node));
+            if (abort.isDone()) {
+                return;
+            }
             if (isOverdue()) {
                 onFailure(node, new TimeoutException(), true);
                 return;
@@ -252,7 +250,8 @@ final class Call {
     /** Returns why the node did not respond, or null. */
     private @Nullable Throwable awaitProbe(Endpoint node) {
         try {
-            node.probe().get(min(timeout, timeLeft()).toMillis(), TimeUnit.MILLISECONDS);
+            CompletableFuture.anyOf(node.probe(), abort)
+                    .get(min(timeout, timeLeft()).toMillis(), TimeUnit.MILLISECONDS);
             return null;
         } catch (ExecutionException | TimeoutException | InterruptedException e) {
             node.onFailure();
@@ -319,7 +318,9 @@ final class Call {
 
     private HttpResponse<InputStream> exchange(Endpoint node) throws IOException, TimeoutException {
         long startNanos = System.nanoTime();
-        HttpRequest.Builder builder = HttpClients.withBody(httpRequest, request);
+        Duration nodeWait = plan.nodeWait();
+        Request current = plan.poll() == null ? request : plan.poll().request().apply(nodeWait);
+        HttpRequest.Builder builder = HttpClients.withBody(httpRequest, current);
         if (tag != null) {
             builder.setHeader(AttemptTag.HEADER, tag.headerValue());
         }
@@ -330,8 +331,8 @@ final class Call {
         try {
             HttpResponse<InputStream> response =
                     transport.exchange(
-                            node.address(builder, request.target()),
-                            min(exchangeTimeout, timeLeft()),
+                            node.address(builder, current.target()),
+                            min(exchangeTimeout.plus(nodeWait), timeLeft()),
                             connectTimeout(),
                             plan.modes().contains(Mode.STREAMED),
                             abortAttempt);
@@ -384,15 +385,17 @@ final class Call {
         }
         List<Endpoint> unidentified = nodes.unidentified();
         Endpoint other = choose();
+        // Such a request fails here, and its caller resolves the outcome and continues.
+        boolean waitsForLock = !isRead && plan.poll() != null;
         if (other != null
                 && !other.equals(node)
                 && !nodes.isDown(other)
                 && !unidentified.contains(other)
                 && waitNanos(other) <= 0
                 && (isFrozen
-                        ? mayResend(Mode.UNQUEUED).getNow(false)
+                        ? waitsForLock || mayResend(Mode.UNQUEUED).getNow(false)
                         : missesChanges ? !other.isSick() : tryHedge(node, other))) {
-            if (tag != null) {
+            if (tag != null || waitsForLock) {
                 abortAttempt.complete(null);
             } else {
                 isHedged = true;
@@ -412,6 +415,7 @@ final class Call {
                     isAlwaysResent()
                             ? CompletableFuture.completedFuture(true)
                             : plan.mayResend().apply(mode);
+            Cancellation.propagate(abort, mayResend);
         }
         return mayResend.exceptionally(failure -> false);
     }
@@ -433,7 +437,7 @@ final class Call {
         }
         Duration wait = response.retryAfter();
         if (CoterieException.isRetriable(response.status())
-                && wait.compareTo(MAX_RETRY_AFTER) <= 0) {
+                && wait.compareTo(RetryPauses.MAX_RETRY_AFTER) <= 0) {
             // Retry-After applies only to this node, so another node may be tried sooner.
             if (!wait.isZero()) {
                 retryAfterNanos.put(
@@ -492,7 +496,7 @@ final class Call {
 
     private synchronized void retryIn(Duration pause) {
         deadlineNanos += pause.toNanos();
-        var unused = Threads.schedule(pause, () -> enqueue(this::attempt, isQueued));
+        Threads.scheduleUnless(abort, pause, () -> enqueue(this::attempt, isQueued));
     }
 
     /** The wrapper makes the future and its dependent stages report the same exception type. */
@@ -500,12 +504,16 @@ final class Call {
         finish(() -> result.completeExceptionally(new CompletionException(failure)));
     }
 
-    private synchronized void finish(Runnable complete) {
+    private void finish(Runnable complete) {
+        finish(
+                complete,
+                plan.modes().contains(Mode.AWAITED) ? Runnable::run : Threads::runCallback);
+    }
+
+    private synchronized void finish(Runnable complete, Executor executor) {
         if (!isFinished) {
             isFinished = true;
             abort.complete(null);
-            Executor executor =
-                    plan.modes().contains(Mode.AWAITED) ? Runnable::run : Threads::runCallback;
             executor.execute(() -> {
                 try {
                     complete.run();

@@ -20,6 +20,8 @@ public final class ChangeOptions {
                         throw failure;
                     });
 
+    private static final int MAX_LIMIT = 1_000;
+
     private final Map<String, String> parameters;
     private final Duration wait;
     private final BiConsumer<String, RuntimeException> onUndecodable;
@@ -40,19 +42,22 @@ public final class ChangeOptions {
 
     /** Selects one of several disjoint parts of the keys, counted from 1. */
     public ChangeOptions part(int part, int parts) {
-        return with("part", part + "/" + parts);
+        return with("part", Options.formatCount("part", part, parts) + "/" + parts);
     }
 
     /** Sets the maximum number of events of a page, from 1 to 1,000. */
     public ChangeOptions limit(int events) {
-        return with("limit", Integer.toString(events));
+        return with("limit", Options.formatCount("limit", events, MAX_LIMIT));
     }
 
-    /** Sets how long to wait for a first event, up to 50 s. */
+    /**
+     * Sets how long to wait for a first event. The call outlasts an outage for this long, and then
+     * fails with the last error. A node returns an empty page after 50 s at the latest.
+     */
     public ChangeOptions waiting(Duration time) {
-        if (time.isNegative() || time.compareTo(Duration.ofSeconds(50)) > 0) {
+        if (time.isNegative()) {
             throw new IllegalArgumentException(
-                    "the wait is " + time + ", but must be from 0 to 50 s");
+                    "the wait is " + time + ", but must not be negative");
         }
         return new ChangeOptions(parameters, time, onUndecodable);
     }
@@ -83,8 +88,8 @@ public final class ChangeOptions {
     }
 
     /** The query parameters, in the form {@code &name=value&name=value}. */
-    String query() {
-        StringBuilder query = new StringBuilder("&wait=" + wait.toMillis() + "ms");
+    String query(Duration nodeWait) {
+        StringBuilder query = new StringBuilder("&wait=" + nodeWait.toMillis() + "ms");
         parameters.forEach(
                 (name, value) -> query.append('&').append(name).append('=').append(value));
         return query.toString();

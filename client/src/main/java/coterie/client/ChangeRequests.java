@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /** Sends the requests of change feeds and watches. */
@@ -17,31 +19,24 @@ final class ChangeRequests {
 
     private ChangeRequests() {}
 
-    /** Sends a request that may wait at the node for the given time. */
-    interface Sender {
-        CompletableFuture<Response> send(Request request, Duration wait);
-    }
-
     static <T> CompletableFuture<ChangePage<T>> readPage(
-            Sender sender,
+            WaitingCall<ChangePage<T>> call,
             String bucket,
             boolean isStrong,
             String cursor,
             ChangeOptions options,
             Function<DocumentCodec.Entry, Versioned<T>> decode) {
+        String target = "/v1/changes/" + Request.escape(bucket) + "?strong=" + isStrong;
         // The cursor is sent as a header, because it can be too long for the request line.
-        Request request =
-                Request.of(
-                                "GET",
-                                "/v1/changes/"
-                                        + Request.escape(bucket)
-                                        + "?strong="
-                                        + isStrong
-                                        + options.query())
-                        .with("Last-Event-ID", cursor);
-        return Cancellation.map(
-                sender.send(request, options.waitTime()),
-                response -> parse(response.successful().body(), options, decode));
+        Function<Duration, Request> request =
+                wait ->
+                        Request.of("GET", target + options.query(wait))
+                                .with("Last-Event-ID", cursor);
+        return call.repeat(() ->
+                Cancellation.map(
+                        call.poll(WaitingCall.MAX_NODE_WAIT, request),
+                        response ->
+                                Optional.of(parse(response.successful().body(), options, decode))));
     }
 
     private static <T> ChangePage<T> parse(
@@ -76,49 +71,30 @@ final class ChangeRequests {
 
     /** Polls a key until it differs from the previous version, or the result is cancelled. */
     static <T> CompletableFuture<Versioned<T>> watch(
-            Sender sender,
-            Request readRequest,
+            WaitingCall<Versioned<T>> call,
+            Request read,
             Versioned<T> previous,
             Function<Response, Versioned<T>> decode) {
-        Watch<T> watch =
-                new Watch<>(sender, readRequest, previous, decode, new CompletableFuture<>());
-        watch.awaitResponse(sender.send(readRequest, Duration.ZERO));
-        return watch.result();
+        // The first read does not wait, and provides the ETag for the polls.
+        AtomicReference<Request> next = new AtomicReference<>(read);
+        Request poll = Request.of("GET", read.target() + "?wait=" + WATCH_WAIT.toSeconds() + "s");
+        return call.repeat(() -> {
+            Request request = Objects.requireNonNull(next.get());
+            Duration maxWait = request.target().equals(read.target()) ? Duration.ZERO : WATCH_WAIT;
+            return Cancellation.map(
+                    call.poll(maxWait, wait -> request),
+                    response -> {
+                        Versioned<T> current =
+                                response.status() == 304 ? previous : decode.apply(response);
+                        next.set(poll.with("If-None-Match", response.header("ETag")));
+                        return differs(current, previous) ? Optional.of(current) : Optional.empty();
+                    });
+        });
     }
 
-    private record Watch<T>(
-            Sender sender,
-            Request readRequest,
-            Versioned<T> previous,
-            Function<Response, Versioned<T>> decode,
-            CompletableFuture<Versioned<T>> result) {
-        void awaitResponse(CompletableFuture<Response> pending) {
-            Cancellation.propagate(result, pending);
-            var unused =
-                    pending.thenAccept(this::onResponse)
-                            .exceptionally(failure -> {
-                                result.completeExceptionally(failure);
-                                return null;
-                            });
-        }
-
-        private void onResponse(Response response) {
-            Versioned<T> current = response.status() == 304 ? previous : decode.apply(response);
-            if (current.value().isPresent() != previous.value().isPresent()
-                    || (current.value().isPresent()
-                            && !Objects.equals(current.version(), previous.version()))) {
-                result.complete(current);
-            } else if (!result.isDone()) {
-                Request longPoll =
-                        Request.of(
-                                        "GET",
-                                        readRequest.target()
-                                                + "?wait="
-                                                + WATCH_WAIT.toSeconds()
-                                                + "s")
-                                .with("If-None-Match", response.header("ETag"));
-                awaitResponse(sender.send(longPoll, WATCH_WAIT));
-            }
-        }
+    private static boolean differs(Versioned<?> current, Versioned<?> previous) {
+        return current.value().isPresent() != previous.value().isPresent()
+                || (current.value().isPresent()
+                        && !Objects.equals(current.version(), previous.version()));
     }
 }

@@ -70,9 +70,11 @@ public record Codec<T>(
     Versioned<T> read(String key, byte @Nullable [] bytes, @Nullable String version) {
         return RoundedReads.track(onRounding ->
                 new Versioned<>(
-                        key,
-                        Optional.ofNullable(bytes).map(value -> decode(key, value, onRounding)),
-                        version));
+                                key,
+                                Optional.ofNullable(bytes)
+                                        .map(value -> decode(key, value, onRounding)),
+                                version)
+                        .markDeletedIf(bytes == null));
     }
 
     /** A failure names the key, because one request may read many keys. */

@@ -9,12 +9,14 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
@@ -27,6 +29,10 @@ import org.jspecify.annotations.Nullable;
  * A client of one cluster. It is immutable and thread-safe: create one, share it, and close it at
  * the end. No method blocks, and futures fail with a {@link CoterieException}. {@link #blocking}
  * returns a view that waits.
+ *
+ * <p>Cancelling a future that the client has returned, or ending it with {@link
+ * CompletableFuture#orTimeout}, ends the whole call. A write that was already sent may still take
+ * effect.
  */
 public final class Coterie implements AutoCloseable {
 
@@ -79,6 +85,7 @@ public final class Coterie implements AutoCloseable {
         private final List<String> urls;
         private Map<String, String> headers = Map.of();
         private @Nullable SSLContext tls;
+        private @Nullable Path emptyCaFile;
         private int maxConnections = 64;
         private Duration timeout = Duration.ofSeconds(10);
         private int attempts = 5;
@@ -105,6 +112,7 @@ public final class Coterie implements AutoCloseable {
         /** Sets the trusted CAs and the client certificate, instead of the system's. */
         public Builder tls(SSLContext context) {
             tls = context;
+            emptyCaFile = null;
             return this;
         }
 
@@ -117,12 +125,17 @@ public final class Coterie implements AutoCloseable {
                         CertificateFactory.getInstance("X.509").generateCertificates(in)) {
                     store.setCertificateEntry("authority-" + store.size(), certificate);
                 }
+            } catch (CertificateException e) {
+                throw new CertificateException(
+                        "trust: " + caFile + " is not a PEM file of certificates", e);
             }
             TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(store);
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, trust.getTrustManagers(), null);
-            return tls(context);
+            tls = context;
+            emptyCaFile = store.size() == 0 ? caFile : null;
+            return this;
         }
 
         /** An alias of {@link #timeout}, kept for compatibility. */
@@ -136,11 +149,7 @@ public final class Coterie implements AutoCloseable {
          * the queue, probes and connecting.
          */
         public Builder timeout(Duration time) {
-            if (time.isNegative() || time.isZero()) {
-                throw new IllegalArgumentException(
-                        "the timeout is " + time + ", but must be positive");
-            }
-            timeout = time;
+            timeout = requireTimeout(time);
             return this;
         }
 
@@ -160,7 +169,7 @@ public final class Coterie implements AutoCloseable {
 
         /**
          * Sets the maximum number of attempts for a request that is safe to retry. The default is
-         * 5.
+         * 5. A request always gets one.
          */
         public Builder attempts(int count) {
             attempts = count;
@@ -221,6 +230,10 @@ public final class Coterie implements AutoCloseable {
         /** Creates the client. It connects when it sends its first request. */
         public Coterie build() {
             RequestDispatcher.checkUrls(urls);
+            HttpClients.checkAddresses(urls);
+            if (emptyCaFile != null && urls.stream().allMatch(url -> url.startsWith("https:"))) {
+                throw new IllegalArgumentException("trust: " + emptyCaFile + " has no certificate");
+            }
             if (isPlain && (isDirect || region != null)) {
                 throw new IllegalArgumentException(
                         "plainRotation() cannot be combined with directRouting() or region()");
@@ -262,6 +275,7 @@ public final class Coterie implements AutoCloseable {
         Map<String, String> updated = copyOfHeaders();
         updated.put(header, Objects.requireNonNull(value, header + " is null"));
         updated.remove(AttemptTag.HEADER);
+        HttpClients.checkHeader(header, value);
         return new Coterie(dispatcher, updated, timeout, resends, failsOnPartial);
     }
 
@@ -313,7 +327,20 @@ public final class Coterie implements AutoCloseable {
      * attempt}.
      */
     public Coterie withTimeout(Duration time) {
-        return new Coterie(dispatcher, headers, time, resends, failsOnPartial);
+        return new Coterie(dispatcher, headers, requireTimeout(time), resends, failsOnPartial);
+    }
+
+    private static Duration requireTimeout(Duration time) {
+        if (time.isNegative() || time.isZero()) {
+            throw new IllegalArgumentException("the timeout is " + time + ", but must be positive");
+        }
+        return time;
+    }
+
+    /** Returns the caller's own request id, or else a new one. */
+    String requestId() {
+        String own = headers.get(Request.ID_HEADER);
+        return own == null ? UUID.randomUUID().toString() : own;
     }
 
     Duration timeout() {
@@ -363,8 +390,9 @@ public final class Coterie implements AutoCloseable {
 
     /** A bucket's properties, in the form of the HTTP API. */
     public CompletableFuture<JsonNode> properties(String bucket) {
-        return send(Request.of("GET", "/v1/buckets/" + Request.escape(bucket)))
-                .thenApply(response -> response.document());
+        return Cancellation.map(
+                send(Request.of("GET", "/v1/buckets/" + Request.escape(bucket))),
+                response -> response.document());
     }
 
     /**
@@ -373,14 +401,16 @@ public final class Coterie implements AutoCloseable {
      */
     public CompletableFuture<JsonNode> updateProperties(String bucket, PropertyChanges changes) {
         Request request = Request.of("PATCH", "/v1/buckets/" + Request.escape(bucket));
-        return send(request.withBody("application/json", changes.toJson()))
-                .thenApply(response -> response.document());
+        return Cancellation.map(
+                send(request.withBody("application/json", changes.toJson())),
+                response -> response.document());
     }
 
     /** Resets a bucket's properties to the defaults. Its keys stay. */
     public CompletableFuture<Void> deleteProperties(String bucket) {
-        return send(Request.of("DELETE", "/v1/buckets/" + Request.escape(bucket)))
-                .thenAccept(Response::successful);
+        return Cancellation.accept(
+                send(Request.of("DELETE", "/v1/buckets/" + Request.escape(bucket))),
+                Response::successful);
     }
 
     /** Begins a batch of requests for ordinary keys. */
@@ -427,7 +457,7 @@ public final class Coterie implements AutoCloseable {
      * holds it.
      */
     public CompletableFuture<Lock> lock(String name, String owner, Duration ttl) {
-        return Lock.acquire(this, name, owner, ttl, Duration.ZERO, new CompletableFuture<>());
+        return lock(name).owner(owner).ttl(ttl).acquireWithoutRenewals();
     }
 
     /** Sends any request of the HTTP API. An error response is returned, not thrown. */
@@ -435,10 +465,9 @@ public final class Coterie implements AutoCloseable {
         return send(request, CallPlan.of(request));
     }
 
-    CompletableFuture<Response> sendLongPoll(Request request, Duration wait) {
-        return wait.isZero()
-                ? send(request)
-                : withTimeout(timeout.plus(wait)).send(request, RequestDispatcher.Mode.UNQUEUED);
+    /** Begins a watch, the read of a feed's page, or the acquisition of a lock. */
+    <T> WaitingCall<T> waitingUpTo(Duration limit) {
+        return new WaitingCall<>(this::send, dispatcher.transport, limit);
     }
 
     CompletableFuture<Response> send(Request request, RequestDispatcher.Mode... modes) {
@@ -488,8 +517,9 @@ public final class Coterie implements AutoCloseable {
     CompletableFuture<Boolean> mayResendTo(String bucket, RequestDispatcher.Mode mode) {
         Request read = Request.of("GET", "/v1/buckets/" + Request.escape(bucket));
         return resendsWrites() && resends.areAllowed()
-                ? send(read, mode)
-                        .thenApply(response ->
+                ? Cancellation.map(
+                        send(read, mode),
+                        response ->
                                 response.successful()
                                         .json()
                                         .path("conflict")
@@ -514,8 +544,8 @@ public final class Coterie implements AutoCloseable {
 
     /**
      * Closes this client and all its views, without waiting. Requests that are in flight or queued
-     * are completed, but not retried, and keep the JVM running until then. Later requests fail with
-     * the code {@code closed}.
+     * are completed, but not retried, and keep the JVM running until then. Watches, waits for a
+     * feed or a lock, and later requests fail with the code {@code closed}.
      */
     @Override
     public void close() {

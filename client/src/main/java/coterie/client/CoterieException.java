@@ -1,7 +1,9 @@
 package coterie.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.internal.FailureText;
 import coterie.client.internal.ProblemCodes;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** Signals that a request failed: the cluster returned an error, or no node responded. */
@@ -13,6 +15,7 @@ public final class CoterieException extends RuntimeException {
     private final String code;
     private final String detail;
     private final boolean mayHaveApplied;
+    private transient Duration retryAfter = Duration.ZERO;
 
     CoterieException(
             int status,
@@ -29,6 +32,10 @@ public final class CoterieException extends RuntimeException {
 
     static CoterieException unreachable(String detail, Throwable cause, boolean mayHaveApplied) {
         return new CoterieException(0, "unreachable", detail, mayHaveApplied, cause);
+    }
+
+    static CoterieException closed(boolean mayHaveApplied) {
+        return new CoterieException(0, "closed", "the client is closed", mayHaveApplied, null);
     }
 
     static CoterieException partial() {
@@ -78,6 +85,32 @@ public final class CoterieException extends RuntimeException {
     /** Whether the node is overloaded or unavailable. */
     static boolean isTransient(int status) {
         return status == 429 || (status >= 502 && status <= 504);
+    }
+
+    /**
+     * Whether waiting can help. It cannot with a wrong region, which has no cause, or wrong TLS
+     * settings.
+     */
+    boolean isTransient() {
+        Throwable cause = getCause();
+        return isTransient(status)
+                || code.equals("overloaded")
+                || (code.equals("unreachable")
+                        && cause != null
+                        && !FailureText.isTlsMismatch(cause));
+    }
+
+    /** Whether another owner holds the lock, or has held it meanwhile. */
+    boolean isLockConflict() {
+        return code.equals("locked") || code.equals("lost");
+    }
+
+    Duration retryAfter() {
+        return retryAfter;
+    }
+
+    void setRetryAfter(Duration time) {
+        retryAfter = time;
     }
 
     CoterieException asNotApplied() {

@@ -25,6 +25,8 @@ final class HttpClients {
 
     private static final Pattern ESCAPED_ZONE = Pattern.compile("(\\[[^]]*)%25");
 
+    private static final int MAX_PORT = 65_535;
+
     private HttpClients() {}
 
     private static @Nullable HttpClient sharedPlaintextClient;
@@ -43,7 +45,11 @@ final class HttpClients {
                         .version(HttpClient.Version.HTTP_1_1)
                         .executor(Threads.HTTP);
         if (urls.stream().anyMatch(url -> url.startsWith("https:"))) {
-            return (tls == null ? builder : builder.sslContext(tls)).build();
+            try {
+                return (tls == null ? builder : builder.sslContext(tls)).build();
+            } catch (IllegalStateException e) {
+                throw new IllegalArgumentException("tls: " + e.getMessage(), e);
+            }
         }
         if (sharedPlaintextClient == null) {
             // Without TLS, the JDK's tasks cost less than handing them to another thread.
@@ -86,6 +92,38 @@ final class HttpClients {
         }
     }
 
+    /** Omits the JDK's message, because the value may be a secret. */
+    @SuppressWarnings("UnusedException") // see above
+    static void checkHeader(String name, String value) {
+        try {
+            HttpRequest.newBuilder().header(name, value);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "the header '" + name + "' is reserved, or has an invalid name or value");
+        }
+    }
+
+    /** One malformed URL among others is only logged, because the client works without it. */
+    static void checkAddresses(List<String> urls) {
+        List<String> malformed = urls.stream().filter(url -> !isWellFormed(url)).toList();
+        if (malformed.isEmpty()) {
+            return;
+        }
+        String message = "the URLs " + malformed + " have an invalid host, port or path";
+        if (malformed.size() == urls.size()) {
+            throw new IllegalArgumentException(message);
+        }
+        System.getLogger("coterie.client").log(System.Logger.Level.WARNING, message);
+    }
+
+    private static boolean isWellFormed(String url) {
+        try {
+            return parse(url, "").toURL().getPort() <= MAX_PORT;
+        } catch (IllegalArgumentException | IOException e) {
+            return false;
+        }
+    }
+
     /** Converts a request's headers, and checks that HTTP can carry its method and target. */
     static HttpRequest.Builder template(Request request) {
         if (!request.target().isEmpty() && !request.target().startsWith("/")) {
@@ -117,7 +155,7 @@ final class HttpClients {
      * Compose generates, and IPv6 zone ids in RFC 6874 syntax.
      */
     static URI uri(String url, String target) throws IOException {
-        URI uri = URI.create(ESCAPED_ZONE.matcher(url).replaceFirst("$1%") + target);
+        URI uri = parse(url, target);
         if (uri.getHost() != null) {
             return uri;
         }
@@ -128,5 +166,9 @@ final class HttpClients {
                         .replaceFirst(
                                 Pattern.quote(name),
                                 address.indexOf(':') < 0 ? address : "[" + address + "]"));
+    }
+
+    private static URI parse(String url, String target) {
+        return URI.create(ESCAPED_ZONE.matcher(url).replaceFirst("$1%") + target);
     }
 }

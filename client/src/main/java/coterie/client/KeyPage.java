@@ -49,8 +49,12 @@ public record KeyPage(List<String> keys, @Nullable String next) {
 
     /**
      * @param fetchPage reads the page after the given key, or the first page if the key is null
+     * @param await waits for a page
      */
-    static Stream<String> stream(Function<@Nullable String, KeyPage> fetchPage) {
+    static Stream<String> stream(
+            Function<@Nullable String, CompletableFuture<KeyPage>> fetchPage,
+            Function<CompletableFuture<KeyPage>, KeyPage> await) {
+        CompletableFuture<Void> closed = new CompletableFuture<>();
         Iterator<String> keys =
                 new Iterator<>() {
                     private Iterator<String> page = Collections.emptyIterator();
@@ -61,7 +65,9 @@ public record KeyPage(List<String> keys, @Nullable String next) {
                     @Override
                     public boolean hasNext() {
                         while (!page.hasNext() && !isLast) {
-                            KeyPage nextPage = fetchPage.apply(after);
+                            CompletableFuture<KeyPage> pending = fetchPage.apply(after);
+                            Cancellation.propagate(closed, pending);
+                            KeyPage nextPage = await.apply(pending);
                             hasWarned = hasWarned || nextPage.warnIfIncomplete();
                             page = nextPage.keys().iterator();
                             after = nextPage.next();
@@ -77,7 +83,8 @@ public record KeyPage(List<String> keys, @Nullable String next) {
                     }
                 };
         return StreamSupport.stream(
-                Spliterators.spliteratorUnknownSize(keys, Spliterator.ORDERED), false);
+                        Spliterators.spliteratorUnknownSize(keys, Spliterator.ORDERED), false)
+                .onClose(() -> closed.complete(null));
     }
 
     static CompletableFuture<KeyPage> read(

@@ -6,7 +6,6 @@ import coterie.client.RequestDispatcher.Mode;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -22,11 +21,14 @@ public final class Lock implements AutoCloseable {
     /** A renewal has two thirds of the lease to succeed. */
     private static final int RENEWALS_PER_TTL = 3;
 
+    /** Keeps the pauses after failed renewals short compared with the lease. */
+    private static final int MIN_RETRIES_PER_TTL = 30;
+
     private final Coterie client;
     private final String name;
     private final long token;
     private final Duration ttl;
-    private final AtomicBoolean hasEnded = new AtomicBoolean();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     /**
      * When the last successful acquire or renew request was sent. This is conservative, because the
@@ -34,46 +36,12 @@ public final class Lock implements AutoCloseable {
      */
     private volatile long leasedAtNanos;
 
-    private Lock(Coterie client, String name, long token, Duration ttl, long leasedAtNanos) {
+    Lock(Coterie client, String name, long token, Duration ttl, long leasedAtNanos) {
         this.client = client;
         this.name = name;
         this.token = token;
         this.ttl = ttl;
         this.leasedAtNanos = leasedAtNanos;
-    }
-
-    /**
-     * @param wait must not exceed the maximum wait that a node allows
-     * @param abandoned cancels the wait when it completes
-     */
-    static CompletableFuture<Lock> acquire(
-            Coterie client,
-            String name,
-            String owner,
-            Duration ttl,
-            Duration wait,
-            CompletableFuture<?> abandoned) {
-        long sentNanos = System.nanoTime();
-        Map<String, String> body =
-                Map.of(
-                        "owner",
-                        Utf8.requireEncodable(owner),
-                        "ttl",
-                        ttl.toMillis() + "ms",
-                        "wait",
-                        wait.toMillis() + "ms");
-        Coterie waitingClient =
-                client.withoutConsistencyHeaders().withTimeout(client.timeout().plus(wait));
-        Request request = request("POST", name, body);
-        CompletableFuture<Response> pendingResponse =
-                wait.isZero()
-                        ? waitingClient.send(request)
-                        : waitingClient.send(request, Mode.UNQUEUED);
-        if (!wait.isZero()) {
-            Cancellation.propagate(abandoned, pendingResponse);
-        }
-        return pendingResponse.thenApply(response ->
-                new Lock(client, name, response.document().path("token").asLong(), ttl, sentNanos));
     }
 
     /** The fencing token, which is higher for each later holder. */
@@ -94,7 +62,7 @@ public final class Lock implements AutoCloseable {
      * clock.
      */
     public boolean isHeld() {
-        return !hasEnded.get() && !remainingLease().isNegative();
+        return !ended.isDone() && !remainingLease().isNegative();
     }
 
     private Duration remainingLease() {
@@ -108,10 +76,14 @@ public final class Lock implements AutoCloseable {
 
     private CompletableFuture<Void> renew(Coterie renewalClient) {
         long sentNanos = System.nanoTime();
-        return renewalClient
-                .withoutConsistencyHeaders()
-                .send(request("PUT", name, Map.of("token", token)), Mode.UNQUEUED, Mode.IDEMPOTENT)
-                .thenAccept(response -> {
+        return Cancellation.accept(
+                renewalClient
+                        .withoutConsistencyHeaders()
+                        .send(
+                                request("PUT", name, Map.of("token", token)),
+                                Mode.UNQUEUED,
+                                Mode.IDEMPOTENT),
+                response -> {
                     response.successful();
                     leasedAtNanos = sentNanos;
                 });
@@ -123,9 +95,10 @@ public final class Lock implements AutoCloseable {
      */
     CompletableFuture<Lock> startRenewals(Consumer<CoterieException> onLoss) {
         boolean isRenewalNotYetDue = remainingLease().compareTo(ttl.minus(renewalInterval())) > 0;
-        return (isRenewalNotYetDue ? CompletableFuture.<Void>completedFuture(null) : renew())
-                .thenApply(confirmed -> {
-                    renewAfter(remainingLease().minus(ttl).plus(renewalInterval()), onLoss);
+        return Cancellation.map(
+                isRenewalNotYetDue ? CompletableFuture.<Void>completedFuture(null) : renew(),
+                confirmed -> {
+                    scheduleRenewal(0, onLoss);
                     monitorLeaseExpiry(onLoss);
                     return this;
                 });
@@ -135,36 +108,34 @@ public final class Lock implements AutoCloseable {
         return ttl.dividedBy(RENEWALS_PER_TTL);
     }
 
+    private void scheduleRenewal(int failures, Consumer<CoterieException> onLoss) {
+        Duration pause =
+                failures == 0
+                        ? remainingLease().minus(ttl).plus(renewalInterval())
+                        : RetryPauses.min(
+                                RetryPauses.afterFailure(failures),
+                                ttl.dividedBy(MIN_RETRIES_PER_TTL));
+        Threads.scheduleUnless(ended, pause, () -> renewInBackground(failures, onLoss));
+    }
+
     /**
      * Each attempt has a short timeout, so that an unresponsive node leaves time to try another
      * node.
      */
-    private void renewAfter(Duration pause, Consumer<CoterieException> onLoss) {
+    private void renewInBackground(int failures, Consumer<CoterieException> onLoss) {
+        CompletableFuture<Void> renewal = renew(client.withTimeout(renewalInterval()));
+        Cancellation.propagate(ended, renewal);
         var unused =
-                Threads.schedule(
-                        pause,
-                        () -> {
-                            if (hasEnded.get()) {
-                                return;
-                            }
-                            var unusedRenewal =
-                                    renew(client.withTimeout(renewalInterval()))
-                                            .whenComplete((renewed, failure) -> {
-                                                if (failure == null) {
-                                                    renewAfter(
-                                                            remainingLease()
-                                                                    .minus(ttl)
-                                                                    .plus(renewalInterval()),
-                                                            onLoss);
-                                                } else if (failure.getCause()
-                                                                instanceof CoterieException problem
-                                                        && problem.status() == 409) {
-                                                    markLost(problem, onLoss);
-                                                } else {
-                                                    renewAfter(RetryPauses.afterFailure(1), onLoss);
-                                                }
-                                            });
-                        });
+                renewal.whenComplete((renewed, failure) -> {
+                    if (failure == null) {
+                        scheduleRenewal(0, onLoss);
+                    } else if (failure.getCause() instanceof CoterieException problem
+                            && problem.status() == 409) {
+                        markLost(problem, onLoss);
+                    } else if (!CoterieException.hasCode(failure, "closed")) {
+                        scheduleRenewal(failures + 1, onLoss);
+                    }
+                });
     }
 
     private void monitorLeaseExpiry(Consumer<CoterieException> onLoss) {
@@ -178,24 +149,35 @@ public final class Lock implements AutoCloseable {
                             false,
                             null),
                     onLoss);
-        } else if (!hasEnded.get()) {
-            var unused =
-                    Threads.schedule(remaining.plusMillis(1), () -> monitorLeaseExpiry(onLoss));
+        } else {
+            Threads.scheduleUnless(
+                    ended, remaining.plusMillis(1), () -> monitorLeaseExpiry(onLoss));
         }
     }
 
     /** The callback has a thread of its own, so that busy callback threads cannot delay it. */
     private void markLost(CoterieException cause, Consumer<CoterieException> onLoss) {
-        if (hasEnded.compareAndSet(false, true)) {
-            Threads.daemonFactory("coterie-lock-lost")
-                    .newThread(() -> onLoss.accept(cause))
-                    .start();
+        if (ended.complete(null)) {
+            Thread thread =
+                    Threads.daemonFactory("coterie-lock-lost")
+                            .newThread(() -> onLoss.accept(cause));
+            // The application's default handler may end the process.
+            thread.setUncaughtExceptionHandler((failed, e) ->
+                    System.getLogger("coterie.client")
+                            .log(
+                                    System.Logger.Level.WARNING,
+                                    "onLoss failed for the lock '" + name + "'",
+                                    e));
+            thread.start();
         }
     }
 
-    /** Ends the renewals and frees the lock. It has no effect on a later holder. */
+    /**
+     * Ends the renewals and frees the lock. It has no effect on a later holder. Cancelling the
+     * result or interrupting {@link #close} does not stop the release.
+     */
     public CompletableFuture<Void> release() {
-        hasEnded.set(true);
+        ended.complete(null);
         return client.withoutConsistencyHeaders()
                 .send(
                         Request.of("DELETE", path(name) + "?token=" + token),
@@ -211,16 +193,16 @@ public final class Lock implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (!hasEnded.get()) {
+        if (!ended.isDone()) {
             BlockingCoterie.await(release());
         }
     }
 
-    private static String path(String name) {
+    static String path(String name) {
         return "/v1/locks/" + Request.escape(name);
     }
 
-    private static Request request(String method, String name, Map<String, ?> body) {
+    static Request request(String method, String name, Map<String, ?> body) {
         return Request.of(method, path(name))
                 .withBody(
                         "application/json",

@@ -1,8 +1,15 @@
 package coterie.client;
 
+import coterie.client.RequestDispatcher.Mode;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Acquires a lock that renews itself. {@link Coterie#lock(String)} creates it. Not thread-safe.
@@ -15,12 +22,11 @@ import java.util.function.Consumer;
  */
 public final class LockBuilder {
 
-    /** The longest wait that a node allows for one request. */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(50);
+    private static final Duration MAX_TTL = Duration.ofHours(1);
 
     private final Coterie client;
     private final String name;
-    private String owner = "process " + ProcessHandle.current().pid();
+    private @Nullable String owner;
     private Duration ttl = Duration.ofSeconds(10);
     private Duration wait = Duration.ZERO;
     private Consumer<CoterieException> onLoss = cause -> {};
@@ -30,9 +36,13 @@ public final class LockBuilder {
         this.name = name;
     }
 
-    /** Sets the name that other clients see as the holder. The default contains the process id. */
+    /**
+     * Sets the name that other clients see as the holder. The default contains the process id, and
+     * is unique for each acquisition. Only then can the client recognize and release a lease whose
+     * response was lost. With your own name, such a lease may last for its ttl.
+     */
     public LockBuilder owner(String text) {
-        owner = text;
+        owner = Utf8.requireEncodable(text);
         return this;
     }
 
@@ -41,13 +51,17 @@ public final class LockBuilder {
      * The default is 10 s.
      */
     public LockBuilder ttl(Duration time) {
+        if (time.toSeconds() < 1 || time.toMillis() > MAX_TTL.toMillis()) {
+            throw new IllegalArgumentException(
+                    "the ttl is " + time + ", but must be from 1 s to 1 h");
+        }
         ttl = time;
         return this;
     }
 
     /**
-     * Sets how long to wait for the current holder to release the lock. By default, the request
-     * does not wait.
+     * Sets how long to wait for the current holder to release the lock. The wait outlasts outages.
+     * By default, the request does not wait.
      */
     public LockBuilder waitUpTo(Duration time) {
         if (time.isNegative()) {
@@ -67,37 +81,154 @@ public final class LockBuilder {
         return this;
     }
 
-    /** Acquires the lock. Fails with the code {@code locked} if another owner still holds it. */
+    /**
+     * Acquires the lock. Fails with the code {@code locked} if another owner still holds it, or
+     * with the last error if the wait ends during an outage. If the call fails or is cancelled, a
+     * lease that it may have obtained is released in the background.
+     */
     public CompletableFuture<Lock> acquire() {
         Consumer<CoterieException> callback = onLoss;
-        CompletableFuture<Void> abandoned = new CompletableFuture<>();
-        CompletableFuture<Lock> acquired =
-                acquireWithin(owner, ttl, wait, abandoned)
-                        .thenCompose(lock -> lock.startRenewals(callback));
-        CompletableFuture<Lock> result = acquired.copy();
-        // If the caller cancels or times out, the lock must be released,
-        // or it would be renewed indefinitely.
-        var unused =
-                result.exceptionallyCompose(failure -> {
-                    abandoned.complete(null);
-                    return acquired.thenCompose(lock -> lock.release().thenApply(released -> lock));
-                });
-        return result;
+        return new Acquisition(lock -> lock.startRenewals(callback)).start();
     }
 
-    private CompletableFuture<Lock> acquireWithin(
-            String holder, Duration lease, Duration maxWait, CompletableFuture<Void> abandoned) {
-        if (maxWait.compareTo(MAX_WAIT) <= 0) {
-            return Lock.acquire(client, name, holder, lease, maxWait, abandoned);
+    CompletableFuture<Lock> acquireWithoutRenewals() {
+        return new Acquisition(CompletableFuture::completedFuture).start();
+    }
+
+    /** One call, with a copy of the builder's settings. */
+    private final class Acquisition {
+        private final Coterie view = client.withoutConsistencyHeaders();
+        private final WaitingCall<Lock> call = view.waitingUpTo(wait);
+        private final Duration lease = ttl;
+        private final boolean waits = !wait.isZero();
+        private final boolean hasUniqueOwner = owner == null;
+        private final String holder =
+                owner != null
+                        ? owner
+                        : "process " + ProcessHandle.current().pid() + " " + UUID.randomUUID();
+        private final Function<Lock, CompletableFuture<Lock>> confirm;
+
+        /**
+         * The result of the latest request for the lock. Null before it, and if its lease was lost.
+         */
+        private volatile @Nullable CompletableFuture<Lock> grant;
+
+        /**
+         * Stays set, because a request with an unknown outcome can take effect at any later time.
+         */
+        private volatile boolean mayHaveUnknownLease;
+
+        private boolean isAbandoned;
+
+        Acquisition(Function<Lock, CompletableFuture<Lock>> confirm) {
+            this.confirm = confirm;
         }
-        long startNanos = System.nanoTime();
-        return Lock.acquire(client, name, holder, lease, MAX_WAIT, abandoned)
-                .exceptionallyCompose(failure -> {
-                    Duration remainingWait = maxWait.minusNanos(System.nanoTime() - startNanos);
-                    return CoterieException.hasCode(failure, "locked")
-                                    && !remainingWait.isNegative()
-                            ? acquireWithin(holder, lease, remainingWait, abandoned)
-                            : CompletableFuture.failedFuture(failure);
-                });
+
+        CompletableFuture<Lock> start() {
+            CompletableFuture<Lock> result = call.repeat(this::step);
+            var unused =
+                    result.whenComplete((lock, failure) -> {
+                        if (failure != null) {
+                            cleanUp();
+                        }
+                    });
+            return result;
+        }
+
+        /**
+         * If only the confirmation has failed, a new request would wait for this call's own lease.
+         */
+        private CompletableFuture<Optional<Lock>> step() {
+            CompletableFuture<Lock> granted = grant;
+            if (granted == null || granted.isCompletedExceptionally()) {
+                granted = Cancellation.compose(releaseUnknownLease(), ignored -> request());
+            }
+            return Cancellation.map(
+                    Cancellation.compose(granted, this::confirmOrDiscard), Optional::of);
+        }
+
+        private CompletableFuture<Lock> confirmOrDiscard(Lock lock) {
+            return Cancellation.recover(
+                    confirm.apply(lock),
+                    failure -> {
+                        if (CoterieException.of(failure).isLockConflict()) {
+                            grant = null;
+                        }
+                        return CompletableFuture.failedFuture(failure);
+                    });
+        }
+
+        private synchronized CompletableFuture<Lock> request() {
+            if (isAbandoned) {
+                throw new CancellationException();
+            }
+            long sentNanos = System.nanoTime();
+            CompletableFuture<Response> sent =
+                    call.poll(WaitingCall.MAX_NODE_WAIT, this::requestThatWaits);
+            // Plain stages, so that a token that arrives during a cancellation reaches the cleanup.
+            CompletableFuture<Lock> granted =
+                    sent.thenApply(response -> lockOf(response, sentNanos))
+                            .whenComplete((lock, failure) -> {
+                                if (failure != null
+                                        && CoterieException.of(failure).mayHaveApplied()) {
+                                    mayHaveUnknownLease = true;
+                                }
+                            });
+            grant = granted;
+            CompletableFuture<Lock> result = granted.copy();
+            // Otherwise only the response can identify the lease, and it is due soon.
+            if (waits || hasUniqueOwner) {
+                Cancellation.propagate(result, sent);
+            }
+            return result;
+        }
+
+        private Request requestThatWaits(Duration nodeWait) {
+            return Lock.request(
+                    "POST",
+                    name,
+                    Map.of(
+                            "owner",
+                            holder,
+                            "ttl",
+                            lease.toMillis() + "ms",
+                            "wait",
+                            nodeWait.toMillis() + "ms"));
+        }
+
+        private Lock lockOf(Response response, long sentNanos) {
+            return new Lock(
+                    client, name, response.document().path("token").asLong(), lease, sentNanos);
+        }
+
+        /**
+         * The lease is not adopted, because a node also releases one whose client has disconnected.
+         */
+        private CompletableFuture<Void> releaseUnknownLease() {
+            if (!mayHaveUnknownLease || !hasUniqueOwner) {
+                return CompletableFuture.completedFuture(null);
+            }
+            return Cancellation.compose(
+                    view.send(Request.of("GET", Lock.path(name)), Mode.UNQUEUED),
+                    response ->
+                            response.status() != 404
+                                            && response.document()
+                                                    .path("owner")
+                                                    .asText()
+                                                    .equals(holder)
+                                    ? lockOf(response, System.nanoTime()).release()
+                                    : CompletableFuture.completedFuture(null));
+        }
+
+        /** If this fails too, the lease expires by itself. */
+        private synchronized void cleanUp() {
+            isAbandoned = true;
+            CompletableFuture<Lock> granted = grant;
+            var unused =
+                    granted == null
+                            ? releaseUnknownLease()
+                            : granted.thenCompose(Lock::release)
+                                    .exceptionallyCompose(failure -> releaseUnknownLease());
+        }
     }
 }

@@ -85,14 +85,15 @@ public final class MapBucket {
      * }</pre>
      */
     public CompletableFuture<Void> update(String key, Consumer<MapChanges> changes) {
-        MapChanges update = MapChanges.of(changes);
+        MapChanges update = MapChanges.of(changes, client::requestId);
         if (!update.needsContext()) {
             return send(client, key, update);
         }
         // An explicit R would turn the overlap off.
-        return client.withoutHeaders(List.of("Coterie-R"))
-                .send(bucket.request("HEAD", key).with(Bucket.OVERLAP_HEADER, "true"))
-                .thenCompose(read -> {
+        return Cancellation.compose(
+                client.withoutHeaders(List.of("Coterie-R"))
+                        .send(bucket.request("HEAD", key).with(Bucket.OVERLAP_HEADER, "true")),
+                read -> {
                     if (read.partialRead() != null) {
                         return send(client.withoutResends(), key, update);
                     }
@@ -101,14 +102,15 @@ public final class MapBucket {
                             update.isEmpty()
                                     ? CompletableFuture.completedFuture(null)
                                     : send(client, key, update);
-                    return sent.thenRun(() -> client.failIfPartialIsRejected(read.isPartial()));
+                    return Cancellation.accept(
+                            sent, ignored -> client.failIfPartialIsRejected(read.isPartial()));
                 });
     }
 
     private CompletableFuture<Void> send(Coterie view, String key, MapChanges update) {
-        return view.send(update.addTo(bucket.expiry().addTo(bucket.request("POST", key))))
-                .thenAccept(response ->
-                        view.failIfPartialIsRejected(response.successful().isPartial()));
+        return Cancellation.accept(
+                view.send(update.addTo(bucket.expiry().addTo(bucket.request("POST", key)))),
+                response -> view.failIfPartialIsRejected(response.successful().isPartial()));
     }
 
     /** See {@link Bucket#tracked}. */

@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import java.util.Collection;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,13 +21,16 @@ public final class MapChanges {
     private static final List<String> REMOVALS = List.of("remove", "disable", "clear");
 
     private final ObjectNode json = DocumentCodec.JSON.createObjectNode();
+    private final Supplier<String> requestIds;
     private @Nullable String requestId;
     private @Nullable String context;
 
-    private MapChanges() {}
+    private MapChanges(Supplier<String> requestIds) {
+        this.requestIds = requestIds;
+    }
 
-    static MapChanges of(Consumer<MapChanges> changes) {
-        MapChanges collected = new MapChanges();
+    static MapChanges of(Consumer<MapChanges> changes, Supplier<String> requestIds) {
+        MapChanges collected = new MapChanges(requestIds);
         changes.accept(collected);
         return collected;
     }
@@ -102,10 +105,10 @@ public final class MapChanges {
      * Makes the increments idempotent, so that the client retries the update after an unknown
      * outcome. A key supports about 100 such updates per second. Outside a batch, the client reads
      * the context for removals that lack {@link #seen}. Other changes {@linkplain Tracked#resent
-     * may apply twice}.
+     * may apply twice} if the update also increments, or adds what the map already has.
      */
     public MapChanges once() {
-        return once(UUID.randomUUID().toString());
+        return requestId == null ? once(requestIds.get()) : this;
     }
 
     /**
@@ -144,7 +147,7 @@ public final class MapChanges {
     }
 
     Request addTo(Request request) {
-        return request.with("Coterie-Request-Id", requestId)
+        return request.with(Request.ID_HEADER, requestId)
                 .with("Coterie-Context", context)
                 .withBody("application/json", json.toString().getBytes(UTF_8));
     }

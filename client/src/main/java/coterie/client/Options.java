@@ -113,11 +113,15 @@ public final class Options {
     }
 
     private static String formatReplicaCount(String name, int replicas) {
-        if (replicas < 1 || replicas > MAX_REPLICAS) {
+        return formatCount(name, replicas, MAX_REPLICAS);
+    }
+
+    static String formatCount(String name, int count, int max) {
+        if (count < 1 || count > max) {
             throw new IllegalArgumentException(
-                    name + " is " + replicas + ", but must be from 1 to " + MAX_REPLICAS);
+                    name + " is " + count + ", but must be from 1 to " + max);
         }
-        return Integer.toString(replicas);
+        return Integer.toString(count);
     }
 
     private Options with(String header, String value) {

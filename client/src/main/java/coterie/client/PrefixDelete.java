@@ -53,9 +53,10 @@ final class PrefixDelete {
 
     /** Uses callbacks, because a chain of composed futures would grow with the number of pages. */
     private void deletePage() {
+        CompletableFuture<Response> page = send.apply(Request.of("DELETE", cursor.target()));
+        Cancellation.propagate(result, page);
         var unused =
-                send.apply(Request.of("DELETE", cursor.target()))
-                        .thenAccept(this::onResponse)
+                page.thenAccept(this::onResponse)
                         .exceptionally(failure -> {
                             result.completeExceptionally(failure);
                             return null;
@@ -70,7 +71,7 @@ final class PrefixDelete {
         if (CoterieException.isTransient(response.status())
                 && page.has("deleted")
                 && cursor.recordFailure(page)) {
-            var unused = Threads.schedule(DeleteCursor.RETRY_PAUSE, this::deletePage);
+            Threads.scheduleUnless(result, DeleteCursor.RETRY_PAUSE, this::deletePage);
             return;
         }
         var unusedPage = response.document();

@@ -14,6 +14,8 @@ public final class Range {
 
     private static final Range ALL = new Range(Map.of("values", "true"));
 
+    private static final int MAX_LIMIT = 1_000;
+
     private final Map<String, String> parameters;
 
     private Range(Map<String, String> parameters) {
@@ -52,7 +54,7 @@ public final class Range {
 
     /** Sets the maximum number of keys of a page, from 1 to 1,000. The default is 100. */
     public Range limit(int keys) {
-        return with("limit", Integer.toString(keys));
+        return with("limit", Options.formatCount("limit", keys, MAX_LIMIT));
     }
 
     /**

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // records of this type are never compared
 public record Request(String method, String target, Map<String, String> headers, byte[] body) {
 
+    static final String ID_HEADER = "Coterie-Request-Id";
+
     /** Returns a request without headers or a body. */
     public static Request of(String method, String target) {
         return new Request(method, target, Map.of(), new byte[0]);
@@ -49,7 +51,7 @@ public record Request(String method, String target, Map<String, String> headers,
                         && !headers.containsKey("If-Match"))
                 || target.startsWith("/v1/transactions/")
                 || ((target.startsWith("/v1/strong/") || isMapUpdate())
-                        && headers.containsKey("Coterie-Request-Id"));
+                        && headers.containsKey(ID_HEADER));
     }
 
     private boolean isMapUpdate() {

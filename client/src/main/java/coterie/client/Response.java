@@ -221,7 +221,10 @@ public final class Response {
     }
 
     CoterieException problem() {
-        return CoterieException.of(status(), json(), isRead, earlierAttemptMayHaveApplied);
+        CoterieException problem =
+                CoterieException.of(status(), json(), isRead, earlierAttemptMayHaveApplied);
+        problem.setRetryAfter(retryAfter());
+        return problem;
     }
 
     /** Whether this error leaves the outcome of its own attempt unknown. */

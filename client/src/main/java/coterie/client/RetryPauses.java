@@ -11,6 +11,9 @@ final class RetryPauses {
     /** With the pauses below, this allows about half a minute of contention. */
     private static final int MAX_CONFLICTS = 64;
 
+    /** A request fails rather than wait longer for a {@code Retry-After}. */
+    static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(1);
+
     private RetryPauses() {}
 
     /** The pause after a failed attempt, counted from 1. */
@@ -26,16 +29,22 @@ final class RetryPauses {
 
     private static <T> CompletableFuture<T> retryConflicts(
             Supplier<CompletableFuture<T>> attempt, int conflicts) {
-        return attempt.get()
-                .exceptionallyCompose(failure -> {
+        return Cancellation.recover(
+                attempt.get(),
+                failure -> {
                     if (conflicts == MAX_CONFLICTS
                             || !CoterieException.hasCode(failure, "precondition-failed")) {
                         return CompletableFuture.failedFuture(failure);
                     }
                     long millis =
                             ThreadLocalRandom.current().nextLong(8L << Math.min(conflicts, 7));
-                    return Threads.pause(Duration.ofMillis(millis))
-                            .thenCompose(ignored -> retryConflicts(attempt, conflicts + 1));
+                    return Cancellation.compose(
+                            Threads.pause(Duration.ofMillis(millis)),
+                            ignored -> retryConflicts(attempt, conflicts + 1));
                 });
+    }
+
+    static Duration min(Duration first, Duration second) {
+        return first.compareTo(second) < 0 ? first : second;
     }
 }

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -17,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the strong keys of one bucket. Each write has a unique request id, so it is
- * safely retried if its response is lost.
+ * safely retried if its response is lost. The header {@code Coterie-Request-Id} of a {@linkplain
+ * Coterie#with(String, String) view} is used instead, if it has one.
  */
 public final class StrongBucket<T> {
 
@@ -67,8 +67,9 @@ public final class StrongBucket<T> {
      * @return the new expiry time, or empty if the key has no value
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
-        return client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key)))
-                .thenApply(WriteExpiry::reportedExpiry);
+        return Cancellation.map(
+                client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key))),
+                WriteExpiry::reportedExpiry);
     }
 
     /**
@@ -105,8 +106,9 @@ public final class StrongBucket<T> {
 
     /** Like {@link #snapshot(String...)}, for keys such as those of a listing. */
     public CompletableFuture<List<Versioned<T>>> snapshot(List<String> keys) {
-        return snapshot(client, keys.stream().map(this::key).toList())
-                .thenApply(entries -> {
+        return Cancellation.map(
+                snapshot(client, keys.stream().map(this::key).toList()),
+                entries -> {
                     PageContents<Versioned<T>> results = new PageContents<>();
                     for (Versioned<byte[]> entry : entries) {
                         byte[] bytes = entry.value().orElse(null);
@@ -120,10 +122,11 @@ public final class StrongBucket<T> {
             Coterie client, List<? extends StrongKey<?>> keys) {
         ObjectNode document = DocumentCodec.JSON.createObjectNode();
         keys.forEach(key -> document.withArray("keys").add(key.newJsonEntry()));
-        return client.send(
+        return Cancellation.map(
+                client.send(
                         Request.of("POST", "/v1/snapshot")
-                                .withBody("application/json", document.toString().getBytes(UTF_8)))
-                .thenApply(response -> {
+                                .withBody("application/json", document.toString().getBytes(UTF_8))),
+                response -> {
                     List<Versioned<byte[]>> entries = new ArrayList<>();
                     for (Versioned<byte[]> entry :
                             DocumentCodec.readEntries(response.successful().body())) {
@@ -178,9 +181,13 @@ public final class StrongBucket<T> {
             String key, Function<Optional<T>, T> change, Executor executor) {
         StrongBucket<T> exact = new StrongBucket<>(client, name, codec.forUpdate(), expiry);
         return RetryPauses.retryConflicts(() ->
-                exact.get(key)
-                        .thenComposeAsync(
-                                current -> put(current, change.apply(current.value())), executor));
+                Cancellation.readThenWrite(
+                        exact.get(key),
+                        executor,
+                        current -> {
+                            T value = change.apply(current.value());
+                            return () -> put(current, value);
+                        }));
     }
 
     /**
@@ -231,16 +238,22 @@ public final class StrongBucket<T> {
     /** Like {@link #changes(String)}, with a filter, a limit or a wait. */
     public CompletableFuture<ChangePage<T>> changes(String cursor, ChangeOptions options) {
         return ChangeRequests.readPage(
-                client::sendLongPoll, name, true, cursor, options, this::decodeEntry);
+                client.waitingUpTo(options.waitTime()),
+                name,
+                true,
+                cursor,
+                options,
+                this::decodeEntry);
     }
 
     /**
      * Waits until a key differs from a previously read version, and reads it. The bucket needs no
-     * change feed. Cancel the result to stop waiting.
+     * change feed. It outlasts any outage, so cancel the result or give it a timeout to stop
+     * waiting.
      */
     public CompletableFuture<Versioned<T>> watch(Versioned<T> previous) {
         return ChangeRequests.watch(
-                client::sendLongPoll,
+                client.waitingUpTo(WaitingCall.UNLIMITED),
                 request("GET", previous.key()),
                 previous,
                 response -> decode(previous.key(), response));
@@ -257,7 +270,7 @@ public final class StrongBucket<T> {
 
     private Request conditionalRequest(String method, Versioned<T> previous) {
         Request request = request(method, previous.key());
-        return previous.version() == null
+        return previous.expectedVersion() == null
                 ? request.with("If-None-Match", "*")
                 : request.with("If-Match", '"' + previous.version() + '"');
     }
@@ -272,8 +285,9 @@ public final class StrongBucket<T> {
                                         codec.encode(
                                                 Objects.requireNonNull(
                                                         value, "the value is null")));
-        return client.send(completeRequest.with("Coterie-Request-Id", UUID.randomUUID().toString()))
-                .thenApply(response ->
+        return Cancellation.map(
+                client.send(completeRequest.with(Request.ID_HEADER, client.requestId())),
+                response ->
                         versioned(
                                 key,
                                 value,
@@ -283,7 +297,8 @@ public final class StrongBucket<T> {
     }
 
     private Versioned<T> versioned(String key, @Nullable T value, Response response) {
-        return new Versioned<>(key, Optional.ofNullable(value), versionOf(response));
+        return new Versioned<>(key, Optional.ofNullable(value), versionOf(response))
+                .markDeletedIf(value == null);
     }
 
     private static @Nullable String versionOf(Response response) {

@@ -110,10 +110,19 @@ final class Threads {
         return TIMER.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
     }
 
+    /** Like {@link #schedule}, but frees the task at once if {@code ended} completes first. */
+    static void scheduleUnless(CompletableFuture<?> ended, Duration delay, Runnable task) {
+        CompletableFuture<Void> due = new CompletableFuture<>();
+        var unused = due.thenRun(task);
+        Cancellation.propagate(ended, due);
+        Future<?> timer = schedule(delay, () -> due.complete(null));
+        unused = due.whenComplete((ignored, failure) -> timer.cancel(false));
+    }
+
     /** Completes after a delay, on a callback thread. */
     static CompletableFuture<Void> pause(Duration delay) {
         CompletableFuture<Void> done = new CompletableFuture<>();
-        var unused = schedule(delay, () -> runCallback(() -> done.complete(null)));
+        scheduleUnless(done, delay, () -> runCallback(() -> done.complete(null)));
         return done;
     }
 }

@@ -56,7 +56,7 @@ public final class Transaction {
     ObjectNode addEntry(StrongBucket<?> bucket, Versioned<?> previous) {
         ObjectNode entry = bucket.newJsonEntry(previous.key());
         document.withArray("keys").add(entry);
-        return previous.version() == null
+        return previous.expectedVersion() == null
                 ? entry.put("ifAbsent", true)
                 : entry.put("ifVersion", previous.version());
     }
@@ -69,9 +69,10 @@ public final class Transaction {
         Request request =
                 Request.of("PUT", "/v1/transactions/" + id)
                         .withBody("application/json", document.toString().getBytes(UTF_8));
-        return (commitAttempts++ > 0
+        CompletableFuture<Response> sent =
+                commitAttempts++ > 0
                         ? client.send(request, RequestDispatcher.Mode.SENT_BEFORE)
-                        : client.send(request))
-                .thenApply(response -> response.document().path("version").asText());
+                        : client.send(request);
+        return Cancellation.map(sent, response -> response.document().path("version").asText());
     }
 }

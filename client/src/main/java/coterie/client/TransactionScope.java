@@ -39,15 +39,15 @@ public final class TransactionScope {
             Executor executor) {
         // A snapshot does not accept a fencing token. The commit carries the token, and fails if a
         // key has changed.
-        return StrongBucket.snapshot(
-                        client.withoutHeaders(List.of(Lock.FENCING_TOKEN_HEADER)), keys)
-                .thenComposeAsync(
-                        snapshot -> {
-                            TransactionScope scope = new TransactionScope(keys, snapshot);
-                            body.accept(scope);
-                            return scope.commit(client);
-                        },
-                        executor);
+        return Cancellation.readThenWrite(
+                StrongBucket.snapshot(
+                        client.withoutHeaders(List.of(Lock.FENCING_TOKEN_HEADER)), keys),
+                executor,
+                snapshot -> {
+                    TransactionScope scope = new TransactionScope(keys, snapshot);
+                    body.accept(scope);
+                    return () -> scope.commit(client);
+                });
     }
 
     /** Returns the key's value, or empty if it has none. */
@@ -101,6 +101,6 @@ public final class TransactionScope {
                 transaction.addEntry(key.bucket(), snapshotEntry);
             }
         });
-        return transaction.commit().thenAccept(version -> {});
+        return Cancellation.accept(transaction.commit(), version -> {});
     }
 }

@@ -9,8 +9,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -18,7 +21,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Performs HTTP exchanges on a bounded thread pool, which also limits the number of connections.
@@ -34,14 +40,41 @@ final class Transport {
     private final int maxAccepted;
     private final Semaphore capacity;
     private final AtomicLong servedPosition = new AtomicLong();
+    private final AtomicInteger withdrawals = new AtomicInteger();
+    private final Set<CompletableFuture<?>> waits = ConcurrentHashMap.newKeySet();
 
     @SuppressWarnings("ThreadLocalUsage") // each transport has its own queue
     private final ThreadLocal<Long> lastPosition = ThreadLocal.withInitial(() -> 0L);
 
-    private record Queued(long position, Runnable task) implements Runnable, Comparable<Queued> {
+    /** A task that waits for its thread. */
+    final class Queued implements Runnable, Comparable<Queued> {
+        private final long position;
+        private final AtomicReference<@Nullable Runnable> task;
+
+        private Queued(long position, Runnable task) {
+            this.position = position;
+            this.task = new AtomicReference<>(task);
+        }
+
         @Override
         public void run() {
-            task.run();
+            Runnable claimed = task.getAndSet(null);
+            if (claimed != null) {
+                claimed.run();
+            }
+        }
+
+        /** Returns false if the task has started. Otherwise it never will. */
+        boolean withdraw() {
+            if (task.getAndSet(null) == null) {
+                return false;
+            }
+            // Each removal scans the queue, so many share one scan.
+            if (withdrawals.incrementAndGet() > queueLength() / 2) {
+                withdrawals.set(0);
+                workers.getQueue().removeIf(queued -> ((Queued) queued).task.get() == null);
+            }
+            return true;
         }
 
         @Override
@@ -68,6 +101,10 @@ final class Transport {
                     }
                 };
         workers.allowCoreThreadTimeOut(true);
+    }
+
+    int queueLength() {
+        return workers.getQueue().size();
     }
 
     int maxConnections() {
@@ -101,21 +138,21 @@ final class Transport {
      * @param isQueued false for a request that must neither wait for others nor delay them
      * @throws RejectedExecutionException if the transport is closed
      */
-    void execute(Runnable task, boolean isQueued, long position) {
+    Queued execute(Runnable task, boolean isQueued, long position) {
         if (isClosed()) {
             throw new RejectedExecutionException();
         }
-        if (isQueued) {
-            workers.execute(
-                    new Queued(
-                            position,
-                            () -> {
+        Queued queued =
+                new Queued(
+                        position,
+                        () -> {
+                            if (isQueued) {
                                 servedPosition.accumulateAndGet(position, Math::max);
-                                task.run();
-                            }));
-        } else {
-            Threads.UNQUEUED.execute(task);
-        }
+                            }
+                            task.run();
+                        });
+        (isQueued ? workers : Threads.UNQUEUED).execute(queued);
+        return queued;
     }
 
     /**
@@ -207,6 +244,22 @@ final class Transport {
         return workers.isShutdown();
     }
 
+    /** Makes {@link #close} fail a call that could otherwise wait for a long time. */
+    @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
+    void failOnClose(CompletableFuture<?> wait) {
+        waits.add(wait);
+        var unused = wait.whenComplete((value, failure) -> waits.remove(wait));
+        if (isClosed()) {
+            fail(wait);
+        }
+    }
+
+    private static void fail(CompletableFuture<?> wait) {
+        Threads.runCallback(() ->
+                wait.completeExceptionally(
+                        new CompletionException(CoterieException.closed(false))));
+    }
+
     /** Accepts no more tasks. Those that were accepted still run. */
     synchronized void close() {
         if (!isClosed() && capacity.availablePermits() < maxAccepted) {
@@ -217,5 +270,6 @@ final class Transport {
             drain.start();
         }
         workers.shutdown();
+        waits.forEach(Transport::fail);
     }
 }

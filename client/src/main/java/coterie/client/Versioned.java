@@ -16,6 +16,11 @@ public record Versioned<T>(String key, Optional<T> value, @Nullable String versi
     private static final WeakIdentityMap<Boolean> PARTIAL = new WeakIdentityMap<>();
 
     /**
+     * An empty value does not imply a delete, because a codec may decode a stored value as null.
+     */
+    private static final WeakIdentityMap<Boolean> DELETED = new WeakIdentityMap<>();
+
+    /**
      * Whether the call has read too few primaries. A read may then have missed writes, and after a
      * write, earlier values may reappear. Copies and {@link #equals} ignore it.
      */
@@ -29,5 +34,20 @@ public record Versioned<T>(String key, Optional<T> value, @Nullable String versi
             PARTIAL.put(this, true);
         }
         return this;
+    }
+
+    Versioned<T> markDeletedIf(boolean isDeleted) {
+        if (isDeleted && version != null) {
+            DELETED.put(this, true);
+        }
+        return this;
+    }
+
+    /**
+     * The version for a compare-and-set, or null if the strong key must be absent. A delete has a
+     * version, but no condition matches it.
+     */
+    @Nullable String expectedVersion() {
+        return value.isEmpty() && DELETED.get(this) != null ? null : version;
     }
 }

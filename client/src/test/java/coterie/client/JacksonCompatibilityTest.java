@@ -84,12 +84,14 @@ class JacksonCompatibilityTest {
     @Test
     void theNamesOfMapFieldsAreNotJsonPointers() {
         ObjectNode json = DocumentCodec.JSON.createObjectNode();
-        MapChanges.of(map ->
-                        map.add("/a/b", "x", "y")
-                                .remove("", "z")
-                                .increment("/n", 1)
-                                .increment("/n", 2)
-                                .assign("/r", 4))
+        MapChanges.of(
+                        map ->
+                                map.add("/a/b", "x", "y")
+                                        .remove("", "z")
+                                        .increment("/n", 1)
+                                        .increment("/n", 2)
+                                        .assign("/r", 4),
+                        () -> "id")
                 .addTo(json);
 
         assertThat(json)

@@ -90,6 +90,9 @@ class LongPollTest {
             request.cancel(false);
             socket.getInputStream().readAllBytes();
         }
+        if (target.equals("/locks/")) {
+            respond("GET /v1/locks/l", "{}");
+        }
         CompletableFuture<Versioned<Integer>> next = bucket.get("next");
         respond("/next", "2");
         assertThat(next.join().value()).contains(2);

@@ -26,7 +26,7 @@ final class MockNode implements AutoCloseable {
     /**
      * @param line the method and the path
      */
-    record Received(String line, URI target, Headers headers, String body) {}
+    record Received(String line, URI target, Headers headers) {}
 
     final Queue<Received> received = new ConcurrentLinkedQueue<>();
     final Map<String, String> documents =
@@ -91,10 +91,11 @@ final class MockNode implements AutoCloseable {
         try (exchange) {
             String path = exchange.getRequestURI().getPath();
             String line = exchange.getRequestMethod() + " " + path;
-            String text = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            exchange.getRequestBody().readAllBytes();
             String scripted = path.matches("/(health|v1/buckets)/.*") ? null : script.poll();
-            add(new Received(line, exchange.getRequestURI(), exchange.getRequestHeaders(), text));
-            if (holds.test(line) || "hold".equals(scripted)) {
+            boolean isHeld = holds.test(line) || "hold".equals(scripted);
+            add(new Received(line, exchange.getRequestURI(), exchange.getRequestHeaders()));
+            if (isHeld) {
                 resumed.join();
             }
             if (scripted == null && !drops.test(line)) {

@@ -70,6 +70,20 @@ class NodeChoiceTest {
     }
 
     @Test
+    @Tag("ci")
+    void aWaitForALockLeavesAFrozenNode() {
+        connect(both());
+        writeUntil(() -> second.count("PUT") > 0);
+        first.documents.put("/v1/locks/l", "{'token':1}");
+        second.holds = line -> line.startsWith("POST") || second.count("POST") > 0;
+        while (second.count("POST") == 0) {
+            client.lock("l").waitUpTo(Duration.ofDays(1)).acquire().join().close();
+            // Shifts the rotation, in which an even number of requests would always meet one node.
+            bucket.add("k", "v");
+        }
+    }
+
+    @Test
     void aSlowReadIsHedgedAlthoughItsNodeRespondsToProbes() {
         first.holds = line -> line.contains("/kv/");
         connect(both());
@@ -112,7 +126,11 @@ class NodeChoiceTest {
                 };
         Request poll = Request.of("GET", "/v1/kv/b/polled?wait=30s");
         while (first.count("/polled") == 0) {
-            assertThat(client.sendLongPoll(poll, Duration.ofSeconds(30)).join().status())
+            assertThat(
+                            client.waitingUpTo(WaitingCall.UNLIMITED)
+                                    .poll(Duration.ofSeconds(30), wait -> poll)
+                                    .join()
+                                    .status())
                     .isEqualTo(200);
         }
     }

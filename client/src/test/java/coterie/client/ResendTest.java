@@ -74,7 +74,9 @@ class ResendTest {
         Batch batch = client.batch().add(bucket, "k", "v");
         dropFirstWrite();
         assertThat(batch.send().join()).allMatch(Batch.Result::resent);
-        assertThat(batch.send().join()).noneMatch(Batch.Result::resent);
+        assertThat(batch.add(bucket, "k", "v").send().join())
+                .hasSize(1)
+                .noneMatch(Batch.Result::resent);
         dropFirstWrite();
         assertThat(bucket.blocking().tracked(view -> view.delete("k")).resent()).isTrue();
         assertThat(bucket.blocking().tracked(view -> view.delete("k")).resent()).isFalse();

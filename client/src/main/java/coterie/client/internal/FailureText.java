@@ -24,6 +24,9 @@ public final class FailureText {
     public static final String UNTRUSTED_CA = "not issued by a trusted CA";
     public static final String CLIENT_CERTIFICATE = "a client certificate";
 
+    private static final String OTHER_TLS_FAILURE =
+            "the TLS connection failed; check that this is the client port, and uses TLS";
+
     private FailureText() {}
 
     public static String of(String url, Throwable failure) {
@@ -56,6 +59,15 @@ public final class FailureText {
                         : " stopped, or may require https://");
     }
 
+    /**
+     * Whether the two sides' TLS settings conflict. Other TLS failures also occur when a node
+     * stops.
+     */
+    public static boolean isTlsMismatch(Throwable failure) {
+        return causedBy(failure, SSLException.class)
+                && !describeTlsFailure(failure).equals(OTHER_TLS_FAILURE);
+    }
+
     private static String describeTlsFailure(Throwable failure) {
         if (causedBy(failure, CertificateExpiredException.class)) {
             return "the node's certificate has expired";
@@ -78,7 +90,7 @@ public final class FailureText {
         }
         return messageContains(failure, "certificate") || messageContains(failure, "unknown_ca")
                 ? "the node requires " + CLIENT_CERTIFICATE + " from a CA that it trusts"
-                : "the TLS connection failed; check that this is the client port, and uses TLS";
+                : OTHER_TLS_FAILURE;
     }
 
     public static boolean causedBy(@Nullable Throwable failure, Class<?> type) {

@@ -10,11 +10,14 @@ import coterie.client.Batch;
 import coterie.client.BlockingCoterie;
 import coterie.client.BlockingStrongBucket;
 import coterie.client.Bucket;
+import coterie.client.ChangeOptions;
+import coterie.client.ChangePage;
 import coterie.client.Codec;
 import coterie.client.Coterie;
 import coterie.client.CoterieException;
 import coterie.client.Lock;
 import coterie.client.Options;
+import coterie.client.PropertyChanges;
 import coterie.client.Replicas;
 import coterie.client.Request;
 import coterie.client.StrongBucket;
@@ -102,6 +105,33 @@ class JavaClientTest {
         assertThat(read.value()).contains(12);
         counters.delete(read).join();
         assertThatThrownBy(counters.put(read, 0)::join).hasMessageContaining("precondition-failed");
+    }
+
+    @Test
+    void everyEmptyResultOfAStrongKeyFitsTheNextWrite() {
+        Coterie client = cluster.client();
+        client.updateProperties("slots", PropertyChanges.NONE.changeFeed(Duration.ofHours(1)))
+                .join();
+        BlockingStrongBucket<Integer> slots =
+                client.blocking().strongBucket("slots", Codec.json(Integer.class));
+        Versioned<Integer> deleted = slots.delete(slots.put("k", 1));
+        assertThat(deleted.version()).isNotNull();
+        client.transaction().put(slots.async(), slots.delete(deleted), 2).commit().join();
+        assertThatThrownBy(() -> slots.put(deleted, 3)).hasMessageContaining("precondition-failed");
+
+        Versioned<Integer> seen = slots.get("k");
+        ChangePage<Integer> page = slots.changes(ChangePage.NOW);
+        slots.delete(seen);
+        while (page.events().stream().allMatch(event -> event.value().isPresent())) {
+            page =
+                    slots.changes(
+                            page.cursor(), ChangeOptions.DEFAULT.waiting(Duration.ofMinutes(3)));
+        }
+        slots.delete(slots.put(page.events().getLast(), 4));
+        slots.put(slots.watch(seen), 5);
+
+        client.strongBucket("slots", Codec.TEXT).put("k", "null").join();
+        assertThat(slots.update("k", old -> old.orElse(6)).value()).contains(6);
     }
 
     @Test

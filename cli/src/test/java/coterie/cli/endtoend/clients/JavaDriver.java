@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +60,8 @@ final class JavaDriver implements AutoCloseable {
     private Bucket<Map<String, Object>> objects;
     private String bucket;
     private Lock lock;
+    private Batch batch;
+    private CompletableFuture<?> spawned;
     private CompletableFuture<CoterieException> loss;
     private Iterator<Versioned<List<String>>> watch;
     private Iterator<Versioned<List<String>>> feed;
@@ -78,8 +81,7 @@ final class JavaDriver implements AutoCloseable {
         try {
             Object result =
                     switch (verb) {
-                        case "connect" -> connect(key, settings(words));
-                        case "use" -> use(key, settings(words));
+                        case "connect", "use" -> configure(verb, key, settings(words));
                         default -> request(verb, key, words);
                     };
             return result instanceof String || result instanceof Boolean
@@ -104,7 +106,7 @@ final class JavaDriver implements AutoCloseable {
     private static String describe(CoterieException error) {
         String type =
                 switch (error.status()) {
-                    case 0, 429, 503 -> "Unavailable";
+                    case 0, 429, 502, 503, 504 -> "Unavailable";
                     case 401, 403 -> "Access";
                     case 409 -> "Conflict";
                     case 412 -> "PreconditionFailed";
@@ -117,6 +119,19 @@ final class JavaDriver implements AutoCloseable {
         return words.stream()
                 .map(word -> word.split("=", 2))
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+    }
+
+    private String configure(String verb, String key, Map<String, String> settings)
+            throws IOException, GeneralSecurityException {
+        try {
+            return verb.equals("connect") ? connect(key, settings) : use(key, settings);
+        } catch (IllegalArgumentException e) {
+            return "invalid "
+                    + Stream.of("attempts", "timeout", "token", "url")
+                            .filter(e.getMessage().toLowerCase(Locale.ROOT)::contains)
+                            .findFirst()
+                            .orElse(e.getMessage());
+        }
     }
 
     private String connect(String urls, Map<String, String> settings)
@@ -138,8 +153,9 @@ final class JavaDriver implements AutoCloseable {
                         default -> throw new IllegalArgumentException(setting.getKey());
                     };
         }
+        Coterie built = builder.build();
         client.close();
-        client = builder.build();
+        client = built;
         if (settings.containsKey("header")) {
             String[] header = settings.get("header").split(":", 2);
             client = client.with(header[0], header[1]);
@@ -155,6 +171,7 @@ final class JavaDriver implements AutoCloseable {
                         case "n" -> options.n(Integer.parseInt(setting.getValue()));
                         case "r" -> options.r(Integer.parseInt(setting.getValue()));
                         case "w" -> options.w(Integer.parseInt(setting.getValue()));
+                        case "quorum" -> options.strict();
                         case "session" -> options.session();
                         case "resend" -> options.withoutResends();
                         case "partial" -> options.failOnPartial();
@@ -187,7 +204,7 @@ final class JavaDriver implements AutoCloseable {
         MapBucket carts = cartClient.maps("carts");
         return switch (verb) {
             case "get" -> see(lists.get(key).join());
-            case "get-within" -> see(lists.get(key).orTimeout(300, TimeUnit.MILLISECONDS).join());
+
             case "edit" -> objects.update(key, old -> edit(old.orElseThrow())).join();
             case "counter" -> Long.toString(maps.get(key).join().counter("n"));
             case "text" -> texts.get(key).join().value().orElseThrow();
@@ -207,11 +224,16 @@ final class JavaDriver implements AutoCloseable {
             case "strong-update" ->
                     each(words, item -> strong.update(key, old -> append(old, item)));
             case "strong-delete" -> strong.delete(key).join();
+            case "strong-recreate" -> {
+                strong.put(strong.delete(strong.get(key).join()).join(), words).join();
+                yield strong.put(strong.delete(key).join(), words).join();
+            }
             case "strong-keys" -> String.join(" ", strong.blocking().keys(key).toList());
             case "strong-expires" -> strong.expiresAt(key).join().isPresent();
             case "count" ->
                     maps.update(key, map -> (words.isEmpty() ? map : map.once()).increment("n", 1))
                             .join();
+            case "flag" -> maps.update(key, map -> map.enable("c").once(words.getFirst())).join();
             case "map-fill" ->
                     maps.update(key, map -> map.assign("title", "Home").enable("a").enable("b"))
                             .join();
@@ -238,6 +260,12 @@ final class JavaDriver implements AutoCloseable {
     private @Nullable Object requestForManyKeys(String verb, String key, List<String> words) {
         return switch (verb) {
             case "batch" -> batch(Stream.concat(Stream.of(key), words.stream()).toList());
+            case "batch-again" -> {
+                List<Batch.Result> results = batch.send().join();
+                yield results.isEmpty()
+                        ? "empty"
+                        : commas(results.stream().map(result -> outcome("", result)));
+            }
             case "get-listed" ->
                     commas(lists.blocking().keys("").map(name -> see(lists.get(name).join())));
             case "range" -> range(lists::range, key, words);
@@ -272,9 +300,26 @@ final class JavaDriver implements AutoCloseable {
             case "lock" -> {
                 loss = new CompletableFuture<>();
                 Duration ttl = Duration.ofSeconds(Long.parseLong(words.getFirst()));
-                lock = client.lock(key).ttl(ttl).onLoss(loss::complete).acquire().join();
+                Duration wait =
+                        Duration.ofSeconds(words.size() > 1 ? Long.parseLong(words.get(1)) : 0);
+                lock =
+                        client.lock(key)
+                                .ttl(ttl)
+                                .waitUpTo(wait)
+                                .onLoss(loss::complete)
+                                .acquire()
+                                .join();
                 yield Long.toString(lock.token());
             }
+            case "within" ->
+                    start(words.getFirst(), words.get(1))
+                            .orTimeout(Long.parseLong(key), TimeUnit.MILLISECONDS)
+                            .join();
+            case "spawn" -> {
+                spawned = start(key, words.getFirst());
+                yield "ok";
+            }
+            case "cancel" -> spawned.cancel(false) ? "ok" : "already ended";
             case "held" -> lock.isHeld();
             case "lost" -> loss.join();
             case "unlock" -> lock.release().join();
@@ -290,9 +335,27 @@ final class JavaDriver implements AutoCloseable {
         };
     }
 
+    private CompletableFuture<?> start(String call, String key) {
+        ChangeOptions waiting = ChangeOptions.DEFAULT.waiting(HOUR);
+        return switch (call) {
+            case "get" -> lists.get(key);
+            case "strong-get" -> strong.get(key);
+            case "watch" -> lists.watch(seen);
+            case "strong-watch" -> strong.watch(seen);
+            case "changes" -> lists.changes(ChangePage.START, waiting);
+            case "strong-changes" -> strong.changes(ChangePage.START, waiting);
+            case "lock" -> client.lock(key).ttl(Duration.ofMinutes(1)).waitUpTo(HOUR).acquire();
+            case "batch" -> {
+                batch = view.batch().update(maps, key, map -> map.increment("n", 1).once());
+                yield batch.sendOrFail();
+            }
+            default -> throw new IllegalArgumentException(call);
+        };
+    }
+
     /** Each request is "VERB:KEY" or "VERB:KEY:WORD". */
     private String batch(List<String> requests) {
-        Batch batch = view.batch();
+        batch = view.batch();
         for (String request : requests) {
             String[] parts = request.split(":", -1);
             batch =
@@ -301,7 +364,14 @@ final class JavaDriver implements AutoCloseable {
                         case "add" -> batch.add(lists, parts[1], List.of(parts[2]));
                         case "overwrite" -> batch.overwrite(lists, parts[1], List.of(parts[2]));
                         case "delete" -> batch.delete(lists, parts[1]);
-                        case "count" -> batch.update(maps, parts[1], map -> map.increment("n", 1));
+                        case "count" ->
+                                batch.update(
+                                        maps,
+                                        parts[1],
+                                        map ->
+                                                (parts.length > 2 ? map.once() : map)
+                                                        .increment("n", 1));
+                        case "put" -> batch.put(lists, seen, List.of(parts[2]));
                         default -> throw new IllegalArgumentException(request);
                     };
         }
@@ -351,8 +421,7 @@ final class JavaDriver implements AutoCloseable {
 
     private String openFeed(
             BiFunction<String, ChangeOptions, CompletableFuture<ChangePage<List<String>>>> next) {
-        ChangeOptions waiting =
-                ChangeOptions.DEFAULT.waiting(Duration.ofSeconds(30)).onUndecodable((_, _) -> {});
+        ChangeOptions waiting = ChangeOptions.DEFAULT.waiting(HOUR).onUndecodable((_, _) -> {});
         ChangePage<List<String>> start = new ChangePage<>(List.of(), ChangePage.START, false);
         feed =
                 Stream.iterate(start, page -> next.apply(page.cursor(), waiting).join())
