@@ -18,6 +18,7 @@ import coterie.client.ChangeOptions;
 import coterie.client.ChangePage;
 import coterie.client.Coterie;
 import coterie.client.MapBucket;
+import coterie.client.MapChanges;
 import coterie.client.MapValue;
 import coterie.client.Versioned;
 import coterie.config.Setting;
@@ -31,6 +32,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -270,12 +272,13 @@ class MapsEndToEndTest {
     @Test
     void aBatchUpdatesAndReadsMaps() {
         MapBucket maps = client.maps("batched");
+        Consumer<MapChanges> increment = map -> map.increment("n", 2).once("order-17");
+        client.batch().update(maps, "k", increment).sendOrFail().join();
         Batch batch =
                 client.batch()
-                        .update(maps, "k", map -> map.increment("n", 2).once())
+                        .update(maps, "k", increment)
                         .update(maps, "k", map -> map.enable(""))
                         .get(maps, "k");
-        batch.send().join();
 
         List<Batch.Result> results = batch.send().join();
 
