@@ -12,6 +12,7 @@ import httpx
 from ._documents import Document, parse
 from ._errors import RETRIABLE, CoterieError, problem
 from ._keys import AsyncKeys, latest
+from ._request import AttemptTag
 from ._sender import OVERWRITE, RETRY_AFTER, Sender
 from ._values import Versioned
 
@@ -81,10 +82,11 @@ class Item:
 async def send_batch(client: Sender, items: list[Item]) -> None:
     for part in _parts(items):
         sender = client.with_headers(part[0].bucket._sender.headers)
+        tag = AttemptTag() if any(item.is_repeatable for item in part) else None
         for attempt in range(sender.transport.attempts):
             if attempt:
                 await sender.pause(RETRY_AFTER)
-            if not (part := await _send_part(sender, part)):
+            if not (part := await _send_part(sender, part, tag)):
                 break
 
 
@@ -103,7 +105,7 @@ def _parts(items: list[Item]) -> Iterator[list[Item]]:
         yield part
 
 
-async def _send_part(sender: Sender, part: list[Item]) -> list[Item]:
+async def _send_part(sender: Sender, part: list[Item], tag: AttemptTag | None) -> list[Item]:
     """Records the results, and returns the requests to retry."""
     resent = Event()
 
@@ -117,6 +119,7 @@ async def _send_part(sender: Sender, part: list[Item]) -> list[Item]:
             HEADERS,
             b"".join(item.line for item in part),
             may_resend,
+            tag=tag,
             read_only=all(item.is_read for item in part),
             timeout=sender.transport.timeout * (1 + len(part) // REQUESTS_PER_TIMEOUT),
         )
@@ -124,11 +127,15 @@ async def _send_part(sender: Sender, part: list[Item]) -> list[Item]:
         for item in part:
             item.fail(error, resent.is_set())
         return []  # The transport has already retried, if that was safe.
+    is_unknown = False
     for item, line in zip(part, chain(response.content.split(b"\n"), repeat(b""))):
         try:
             item.record(line, resent.is_set())
         except CoterieError as error:
             item.fail(error, resent.is_set())
+            is_unknown |= error.may_have_applied and error.status in RETRIABLE
+    if tag and is_unknown:
+        tag.on_unknown_outcome()
     return await _retries(sender, part)
 
 

@@ -84,7 +84,7 @@ class AsyncCoterie:
             require("region", region, str | None, "a str"),
             fail_over_to_other_regions,
         )
-        self._sender = Sender(self._transport, valid_headers(headers))
+        self._sender = Sender(self._transport, {}).with_headers(valid_headers(headers))
         if REQUEST_ID in self._sender.headers:
             raise ValueError(f"{REQUEST_ID} identifies one write, so set it with with_headers for that write")
 

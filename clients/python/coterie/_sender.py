@@ -11,7 +11,8 @@ import httpx
 
 from ._arguments import Duration, seconds
 from ._errors import PreconditionFailedError
-from ._transport import Request, Transport
+from ._request import ATTEMPT, AttemptTag, Request
+from ._transport import Transport
 
 T = TypeVar("T")
 Resend = bool | Callable[[], Awaitable[bool]]
@@ -41,7 +42,8 @@ class Sender:
         return self if timeout is None else replace(self, deadline=monotonic() + seconds("timeout", timeout))
 
     def with_headers(self, headers: dict[str, str]) -> "Sender":
-        return replace(self, headers=self.headers | headers)
+        """Drops an attempt's tag, because a resend would cancel the other writes that share it."""
+        return replace(self, headers=self.headers | headers).without(ATTEMPT)
 
     def without(self, *names: str) -> "Sender":
         return replace(self, headers={name: value for name, value in self.headers.items() if name not in names})
@@ -58,6 +60,9 @@ class Sender:
         """`fields` are further fields of the `Request`."""
         headers, resend = self.headers | (headers or {}), self.may_resend and resend
         listeners = self.on_resend if resend else ()  # A hedged read is not a resent write.
+        may_add_value = method in ("PUT", "POST") and target.startswith(("/v1/kv/", "/v1/batch"))
+        if resend and may_add_value and ATTEMPT not in headers:
+            fields.setdefault("tag", AttemptTag())
         return self.transport.send(
             Request(method, target, headers, body, resend, listeners, deadline=self.deadline, **fields)
         )

@@ -4,7 +4,7 @@ import re
 import ssl
 from abc import ABC, abstractmethod
 from asyncio import AbstractEventLoop, CancelledError
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass
 from functools import partial
@@ -20,6 +20,7 @@ from ._connections import Exchange
 from ._errors import RETRIABLE, CoterieError, UnavailableError, is_absent, problem
 from ._io import CHECK_INTERVAL, IO, Task, Work
 from ._nodes import PROBE_INTERVAL, HedgeBudget, Node, NodeSelector
+from ._request import ATTEMPT, Request
 
 # Times are in seconds.
 MAX_RETRY_WINDOW = 300  # half of the time for which the cluster deduplicates request ids
@@ -28,22 +29,6 @@ MIN_UPLOAD_BYTES_PER_SECOND = 64_000
 
 _HEADERS = {"accept": "*/*", "accept-encoding": "gzip", "user-agent": f"python-httpx/{httpx.__version__}"}
 _KEY = re.compile("/v1/(kv|strong)/[^/?]+/[^?]")
-
-
-@dataclass(frozen=True)
-class Request:
-    method: str
-    target: str
-    headers: dict[str, str]
-    body: bytes = b""
-    # Whether a write may be repeated after an unknown outcome, or how to find that out.
-    resend: bool | Callable[[], Awaitable[bool]] = False
-    on_resend: tuple[Callable[[], None], ...] = ()
-    deadline: float | None = None  # the monotonic time that ends all attempts
-    timeout: float | None = None  # of one attempt, instead of the client's
-    wait: float | None = None  # how long the node may hold a long poll; any number, even 0, skips the queue
-    read_only: bool = False  # a POST that only reads
-    may_be_missing: bool = False  # a write that returns the 404 for an absent key
 
 
 @dataclass(frozen=True)
@@ -243,6 +228,8 @@ class _Call:
         connect_timeout = max(expires - now, 0) / 2
         expires += (request.wait or 0) + len(request.body) / MIN_UPLOAD_BYTES_PER_SECOND
         headers = self.transport.headers | _lower_case(request.headers)
+        if request.tag:
+            headers[ATTEMPT.lower()] = str(request.tag)
         message = httpx.Request(request.method, node.url + request.target, headers=headers, content=request.body)
         exchange = Exchange(message, connect_timeout, max(expires - now, 0))
         self.exchanges.append(exchange)
@@ -268,7 +255,7 @@ class _Call:
     async def check(self, attempt: _Attempt) -> bool:
         """Hedges a slow attempt, or returns True to give it up for another node.
 
-        Listings are costly, and a repeated write can leave a sibling, so they wait until the node is frozen.
+        Listings and writes are costly to repeat, so they wait until the node is frozen.
         """
         if self.request.wait or monotonic() >= self.deadline:  # other requests may finish after the client is closed
             self.require_open()
@@ -285,6 +272,8 @@ class _Call:
         # A sick node must not overtake a healthy one, because its response may be stale.
         may_hedge = self.is_key_read and (node.sick or not other.sick)
         if await self.may_resend(0) if frozen else may_hedge and self.hedges.try_hedge():
+            if self.request.tag:
+                return True  # If the earlier attempt's response ended the call, nothing would cancel the later one.
             self.tried.append(other)
             hedge = self.prepare(other, monotonic() + self.timeout)
             self.running[self.io.spawn(partial(self.io.perform, hedge.exchange))] = hedge
@@ -305,7 +294,8 @@ class _Call:
         task.cancel()
         if isinstance(outcome, Exception):
             node.failed |= not self.has_ended
-            self.may_have_applied |= attempt.exchange.was_sent and not self.is_read
+            if attempt.exchange.was_sent and not self.is_read:
+                self.on_unknown_outcome()
             return self.on_failure(node, outcome)
         if self.is_key_read:
             self.hedges.on_read(monotonic() - attempt.started)
@@ -327,9 +317,16 @@ class _Call:
             raise error
         if retry_after:
             self.not_before[node] = monotonic() + retry_after + self.pause()
+        if problem(response, self.is_read, False).may_have_applied:
+            self.on_unknown_outcome()
         self.may_have_applied = error.may_have_applied
         self.failures[node] = f"{node.url}: {error}"
         return error
+
+    def on_unknown_outcome(self) -> None:
+        self.may_have_applied = True
+        if self.request.tag:
+            self.request.tag.on_unknown_outcome()
 
     def on_failure(self, node: Node, cause: Exception) -> CoterieError:
         self.failures[node] = f"{node.url}: {str(cause) or type(cause).__name__}"

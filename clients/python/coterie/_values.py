@@ -40,7 +40,7 @@ class Versioned(Generic[T]):
 
 @dataclass(frozen=True)
 class Tracked(Generic[T]):
-    """If `resent` is true, a write's earlier attempt may take effect too, even after later writes or a delete."""
+    """If `resent` is true, a write was sent again after an unknown outcome, so a reader may have seen it twice."""
 
     result: T
     resent: bool

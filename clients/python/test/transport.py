@@ -24,7 +24,8 @@ from coterie import CoterieError
 from coterie._asyncio import AsyncTransport
 from coterie._blocking import BlockingTransport, run
 from coterie._connections import MAX_IDLE_PER_NODE
-from coterie._transport import Request, Transport
+from coterie._request import Request
+from coterie._transport import Transport
 
 TIMEOUT = 600  # longer than the alarm, so no test can pass by waiting for it
 TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
