@@ -2,11 +2,15 @@
 
 import re
 import reprlib
+import ssl
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from datetime import datetime, timedelta
 from math import inf
 from typing import Any, Literal, TypeVar
 from urllib.parse import quote, unquote
+
+import httpx
 
 T = TypeVar("T")
 
@@ -46,6 +50,22 @@ def seconds(name: str, value: Duration) -> float:
 
 def duration(time: float) -> str:
     return f"{round(time * 1000)}ms"
+
+
+def valid_url(url: str) -> str:
+    require("the URL", url, str, "a str; pass a list as *urls, and settings by name")
+    with suppress(httpx.InvalidURL, ValueError):
+        parsed = httpx.URL(url)
+        if re.fullmatch(r"https?://[^\s,?#@/]+(/[^\s,?#]*)?", url) and parsed.host and 0 <= (parsed.port or 0) < 65536:
+            return url
+    raise ValueError(f"the URL is {url!r}, but must look like http://HOST:PORT or https://HOST:PORT")
+
+
+def valid_tls(tls: ssl.SSLContext | None, urls: Iterable[str]) -> ssl.SSLContext:
+    context = require("tls", tls or ssl.create_default_context(), ssl.SSLContext, "an ssl.SSLContext")
+    if context.protocol == ssl.PROTOCOL_TLS_SERVER and all(url.startswith("https") for url in urls):
+        raise ValueError("tls is a server's context, but must be a client's, as from ssl.create_default_context()")
+    return context
 
 
 def bucket_name(name: str) -> str:

@@ -9,9 +9,10 @@ from functools import partial
 from typing import Any, TypeVar
 
 import httpx
+from anyio import CancelScope
 
 from ._connections import MAX_IDLE_PER_NODE, Connection, Exchange, Pool
-from ._io import CHECK_INTERVAL, Task, Work
+from ._io import CHECK_INTERVAL, CLEANUP_WAIT, Task, Work
 from ._transport import Transport
 
 T = TypeVar("T")
@@ -43,10 +44,16 @@ class _AsyncIO:
         self._queues: dict[str, _Queue] = defaultdict(_Queue)
         # The loop has only weak references to its tasks.
         self._tasks: set[asyncio.Task[object]] = set()
+        self._cleanups: set[asyncio.Task[object]] = set()
         self._closing: set[asyncio.Task[object]] = set()
 
     def spawn(self, work: Work[object]) -> Task:
         return _start(work, self._tasks)
+
+    async def clean_up(self, work: Work[object]) -> None:
+        # A cancelled anyio scope interrupts every await, and the event loop may end right after it.
+        with CancelScope(shield=True):
+            await self.wait([_start(work, self._cleanups)], CLEANUP_WAIT)
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
@@ -88,10 +95,20 @@ class _AsyncIO:
 
     async def close(self) -> None:
         self._discard(self._pool.drain())
-        while tasks := self._tasks - {asyncio.current_task()}:
+        with CancelScope(shield=True):
+            try:
+                if self._cleanups:
+                    await asyncio.wait(self._cleanups, timeout=CLEANUP_WAIT)
+            finally:
+                await self._cancel_tasks()
+
+    async def _cancel_tasks(self) -> None:
+        """Spares the cleanups that this causes. It repeats, because httpx can lose a cancellation while it connects."""
+        tasks = (self._tasks | self._cleanups) - {asyncio.current_task()}
+        while tasks:
             for task in tasks:
                 task.cancel()
-            await asyncio.wait(tasks)
+            _, tasks = await asyncio.wait(tasks, timeout=CHECK_INTERVAL)
         if self._closing:
             await asyncio.wait(self._closing)
 

@@ -51,6 +51,9 @@ class Item:
     is_read: bool
     is_repeatable: bool  # if the bucket keeps siblings
 
+    def has_succeeded(self) -> bool:
+        return self.result._entry is not None
+
     def is_unknown(self) -> bool:
         return self.result.error is not None and self.result.error.may_have_applied
 
@@ -127,6 +130,10 @@ async def _send_part(sender: Sender, part: list[Item], tag: AttemptTag | None) -
         for item in part:
             item.fail(error, resent.is_set())
         return []  # The transport has already retried, if that was safe.
+    except BaseException:
+        for item in part:
+            item.fail(CoterieError("cancelled", "the batch's send was interrupted", 0, True), False)
+        raise
     is_unknown = False
     for item, line in zip(part, chain(response.content.split(b"\n"), repeat(b""))):
         try:

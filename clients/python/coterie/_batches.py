@@ -71,7 +71,10 @@ class _Requests:
         seen: Versioned[MapValue] | None = None,
         expires: Expiry | None = None,
     ) -> BatchResult[MapValue]:
-        """Adds an update of a map. Its result has no value, and it is not resent after an unknown outcome."""
+        """Adds an update of a map. Its result has no value.
+
+        After an unknown outcome, only the next `send` repeats it. Its increments then need `once` to count once.
+        """
         require("the bucket", bucket, (MapBucket, AsyncMapBucket), "the result of maps()")
         removals = dict(remove=remove, disable=disable, clear=clear)
         update = MapUpdate(once, seen, increment=increment, add=add, assign=assign, enable=enable, **removals)
@@ -108,8 +111,14 @@ class _Requests:
 
     async def _send(self, timeout: Duration | None, or_fail: bool) -> list[BatchResult[Any]]:
         sender, items, results = self._sender.within(timeout), self._items, self._results
-        self._items, self._results, self._read_keys = [], [], set()
-        await send_batch(sender, items)
+        try:
+            self._items, self._results, self._read_keys = [], [], set()
+            await send_batch(sender, items)
+        finally:
+            # They precede what was added in the meantime.
+            kept = [item for item in items if not item.has_succeeded()]
+            self._items[:0], self._results[:0] = kept, [item.result for item in kept]
+            self._read_keys.update((item.bucket.name, item.result.key) for item in kept if item.is_read)
         if or_fail and (error := copy(next((result.error for result in results if result.error), None))):
             # The error is about the whole call, whose other writes may have succeeded.
             error.may_have_applied = any(item.is_unknown() or not (item.is_read or item.result.error) for item in items)
@@ -121,7 +130,10 @@ class AsyncBatch(_Requests):
     """Requests for ordinary keys and maps. A batch is not atomic. Requests for the same key run in order."""
 
     async def send(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:
-        """Sends the requests added since the last call, and returns a result for each, failed or not."""
+        """Sends the batch's requests, and returns a result for each, failed or not.
+
+        However the call ends, the batch keeps exactly those that have not succeeded, and the next call sends them.
+        """
         return await self._send(timeout, or_fail=False)
 
     async def send_or_fail(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:
@@ -133,7 +145,10 @@ class Batch(_Requests):
     """Requests for ordinary keys and maps. A batch is not atomic. Requests for the same key run in order."""
 
     def send(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:
-        """Sends the requests added since the last call, and returns a result for each, failed or not."""
+        """Sends the batch's requests, and returns a result for each, failed or not.
+
+        However the call ends, the batch keeps exactly those that have not succeeded, and the next call sends them.
+        """
         return run(self._send(timeout, or_fail=False))
 
     def send_or_fail(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:

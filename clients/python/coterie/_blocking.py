@@ -1,10 +1,11 @@
 """Blocking I/O. A request runs on the calling thread, and gets a second one only if it is slow or must connect."""
 
 import ssl
+import sys
 from asyncio import CancelledError
-from collections.abc import Callable, Collection, Coroutine
+from collections.abc import Callable, Collection, Coroutine, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, wait
-from contextlib import AbstractAsyncContextManager, nullcontext, suppress
+from contextlib import AbstractAsyncContextManager, contextmanager, nullcontext, suppress
 from contextvars import copy_context
 from math import inf
 from os import getpid
@@ -15,12 +16,17 @@ from typing import Any, TypeVar, cast
 import httpx
 
 from ._connections import Exchange, Pool
-from ._io import Task, Work
+from ._io import CHECK_INTERVAL, CLEANUP_WAIT, Task, Work
 from ._transport import Transport
 
 T = TypeVar("T")
 
-_thread = local()
+
+class _ThreadState(local):
+    stop: Event | None = None  # cancels the thread's sleeps and waits
+
+
+_thread = _ThreadState()
 _IDLE_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 
@@ -34,13 +40,31 @@ def run(coroutine: Coroutine[Any, Any, T]) -> T:
     raise RuntimeError("the blocking client cannot await; use the asyncio client")
 
 
+@contextmanager
+def cancelled_by(stop: Event) -> Iterator[None]:
+    """Lets another thread cancel this thread's calls."""
+    outer = _thread.stop
+    try:
+        _thread.stop = stop
+        yield
+    finally:
+        _thread.stop = outer
+
+
+def _require_running() -> None:
+    if _thread.stop and _thread.stop.is_set():
+        raise CancelledError
+
+
 class _Task(Future[T]):
     _stop: Event | None = None
 
-    def start(self, work: Work[T]) -> "_Task[T]":
+    def start(self, work: Work[T], stop: Event | None = None) -> "_Task[T]":
         """Uses a daemon thread, because an executor would delay the program's exit while a node is frozen."""
-        self._stop = Event()
+        self._stop = stop or Event()
         try:
+            if sys.is_finalizing():
+                raise RuntimeError("the interpreter is exiting")  # Python 3.11 would wait for the thread forever.
             Thread(target=copy_context().run, args=(self._run, work), name="coterie-task", daemon=True).start()
         except RuntimeError as error:
             self.set_exception(error)
@@ -124,15 +148,22 @@ class _BlockingIO:
     def spawn(self, work: Work[object]) -> Task:
         return _Task[object]().start(work)
 
+    async def clean_up(self, work: Work[object]) -> None:
+        wait([_Task[object]().start(work)], CLEANUP_WAIT)
+
     async def sleep(self, seconds: float) -> None:
-        if not hasattr(_thread, "stop"):
+        if not _thread.stop:
             sleep(seconds)
         elif _thread.stop.wait(seconds):
             raise CancelledError
 
     async def wait(self, tasks: Collection[Any], seconds: float) -> None:
-        if not any(task.done() for task in tasks):
-            wait(tasks, seconds, FIRST_COMPLETED)
+        until = monotonic() + seconds
+        while not any(task.done() for task in tasks):
+            _require_running()
+            if (left := until - monotonic()) <= 0:
+                return
+            wait(tasks, min(left, CHECK_INTERVAL), FIRST_COMPLETED)
 
     def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> AbstractAsyncContextManager[bool]:
         return nullcontext(True)  # the calling threads limit the connections
@@ -164,19 +195,20 @@ class _BlockingIO:
                 surplus.transport.close()
 
     async def supervise(self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]]) -> T:
+        _require_running()
         if not self._pool.has_open(exchange.address):
             return await watch(self.spawn(lambda: self.perform(exchange)))
         task: _Task[None] = _Task()
         watcher: _Task[T] = _Task()
-        context = copy_context()
+        context, stop = copy_context(), _thread.stop
 
         def on_slow() -> None:
             watcher.add_done_callback(lambda _: exchange.abort())
             with suppress(RuntimeError):  # the caller gets it from the watcher
-                context.run(watcher.start, lambda: watch(task))
+                context.run(watcher.start, lambda: watch(task), stop)
 
-        self._timer.add(on_slow, due)
         try:
+            self._timer.add(on_slow, due)
             await self.perform(exchange, on_caller=True)
             task.set_result(None)
         except _MustConnect:

@@ -1,32 +1,18 @@
 """The blocking buckets. Each method only runs its async counterpart on the calling thread."""
 
-import sys
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from typing import Any, Generic, Self, TypeVar
 
 from ._arguments import Duration, Expiry
 from ._blocking import run
 from ._buckets import AsyncBucket, AsyncStrongBucket, AsyncValues, StrongKey
+from ._iterators import BlockingIterator
 from ._keys import AsyncKeys
 from ._maps import AsyncMapBucket
 from ._values import ChangePage, KeyPage, MapValue, Tracked, Versioned
 
 T = TypeVar("T")
 R = TypeVar("R")
-
-
-def _iterate(items: AsyncIterator[T]) -> Iterator[T]:
-    async def step() -> T | None:
-        # Through these hooks, this thread's event loop would adopt the generators, and close them when it ends.
-        hooks = sys.get_asyncgen_hooks()
-        try:
-            sys.set_asyncgen_hooks(None, None)
-            return await anext(items, None)
-        finally:
-            sys.set_asyncgen_hooks(*hooks)
-
-    while (item := run(step())) is not None:
-        yield item
 
 
 class Keys(Generic[T]):
@@ -60,9 +46,11 @@ class Keys(Generic[T]):
         """Lists one page of keys. `after` is the `next` of the previous page: a percent-encoded key."""
         return run(self._async.page(prefix, after=after, limit=limit, timeout=timeout))
 
-    def keys(self, prefix: str = "", *, page_size: int = 1000, timeout: Duration | None = None) -> Iterator[str]:
+    def keys(
+        self, prefix: str = "", *, page_size: int = 1000, timeout: Duration | None = None
+    ) -> Generator[str, None, None]:
         """Lists all keys, and logs a warning if a page is incomplete."""
-        return _iterate(self._async.keys(prefix, page_size=page_size, timeout=timeout))
+        return BlockingIterator(self._async.keys(prefix, page_size=page_size, timeout=timeout))
 
     def range(
         self,
@@ -76,9 +64,9 @@ class Keys(Generic[T]):
         partition: int | None = None,
         page_size: int = 100,
         timeout: Duration | None = None,
-    ) -> Iterator[Versioned[T]]:
+    ) -> Generator[Versioned[T], None, None]:
         """Reads up to `limit` entries of a collection or partition. Bounds are whole keys; `start` is inclusive."""
-        return _iterate(
+        return BlockingIterator(
             self._async.range(
                 prefix,
                 start=start,
@@ -92,9 +80,12 @@ class Keys(Generic[T]):
             )
         )
 
-    def watch(self, key: str | Versioned[T], *, timeout: Duration | None = None) -> Iterator[Versioned[T]]:
-        """Yields a key's state and then its changes. Given a `Versioned`, it begins when the key differs from that."""
-        return _iterate(self._async.watch(key, timeout=timeout))
+    def watch(self, key: str | Versioned[T], *, timeout: Duration | None = None) -> Generator[Versioned[T], None, None]:
+        """Yields a key's state and then its changes. Given a `Versioned`, it begins when the key differs from that.
+
+        It waits through outages, until its `timeout` or until it is closed.
+        """
+        return BlockingIterator(self._async.watch(key, timeout=timeout))
 
     def changes(
         self,
@@ -105,9 +96,12 @@ class Keys(Generic[T]):
         follow: bool = True,
         page_size: int = 1000,
         timeout: Duration | None = None,
-    ) -> Iterator[ChangePage[T]]:
-        """Yields the feed's pages after a cursor, "start" or "now". Without `follow`, it ends once it has caught up."""
-        return _iterate(
+    ) -> Generator[ChangePage[T], None, None]:
+        """Yields the feed's pages after a cursor, "start" or "now". Without `follow`, it ends once it has caught up.
+
+        With `follow`, it waits through outages, until its `timeout` or until it is closed.
+        """
+        return BlockingIterator(
             self._async.changes(since, prefix=prefix, part=part, follow=follow, page_size=page_size, timeout=timeout)
         )
 

@@ -111,14 +111,18 @@ class Coterie:
         on_loss: OnLoss | None = None,
         timeout: Duration | None = None,
     ) -> Iterator[Lock["Coterie"]]:
-        """Holds and renews a lock during a block. If it was lost, the end of the block raises a `CoterieError`."""
-        lock = Lock(self._async._plain(), self.with_headers, name, ttl, on_loss)
-        run(lock._acquire(owner, wait, timeout))
+        """Holds and renews a lock during a block. If it was lost, the end of the block raises a `CoterieError`.
+
+        It waits for up to `wait`, also through outages. Any end of the block releases the lock, even an interrupt.
+        """
+        lock = Lock(self._async._plain(), self.with_headers, name, ttl, owner, on_loss)
         try:
+            run(lock._acquire(wait, timeout))
             yield lock
-        finally:
-            failure = run(lock._release())
-        if failure:
+        except BaseException as cause:
+            run(lock._end(cause))
+            raise
+        if failure := run(lock._end(None)):
             raise failure
 
     def properties(self, bucket: str, *, timeout: Duration | None = None) -> dict[str, Any]:
@@ -153,7 +157,7 @@ class Coterie:
         return run(self._async.send(method, target, body, headers=headers, resend=resend, wait=wait, timeout=timeout))
 
     def close(self) -> None:
-        """Closes this process's connections. Further requests fail with the code `closed`."""
+        """Closes this process's connections. Waiting calls and further requests fail with the code `closed`."""
         run(self._async.close())
 
     def __enter__(self) -> "Coterie":

@@ -11,7 +11,19 @@ from typing import Any, Literal, Self, TypeVar, overload
 
 import httpx
 
-from ._arguments import Duration, bucket_name, duration, escape, list_of, require, seconds, valid_headers
+from ._arguments import (
+    Duration,
+    bucket_name,
+    duration,
+    escape,
+    list_of,
+    positive,
+    require,
+    seconds,
+    valid_headers,
+    valid_tls,
+    valid_url,
+)
 from ._asyncio import AsyncTransport
 from ._batches import AsyncBatch
 from ._buckets import AsyncBucket, AsyncStrongBucket, StrongKey, read_snapshot
@@ -25,6 +37,8 @@ from ._values import JSON, Codec, Versioned
 
 T = TypeVar("T")
 Replicas = int | Literal["one", "quorum", "all"]
+
+MAX_TIMEOUT = 86_400  # seconds; sockets reject an infinite timeout
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -42,6 +56,15 @@ class Options:
     session: bool = False
     resend: bool = True
     fail_on_partial: bool = False
+
+    def __post_init__(self) -> None:
+        number = "0*[1-9][0-9]*"
+        replicas = number + "|one|quorum|all", "a positive int, 'one', 'quorum' or 'all'"
+        kinds = "sloppy|strict|local", "'sloppy', 'strict' or 'local'"
+        rules = dict(n=(number, "a positive int"), r=replicas, w=replicas, quorum=kinds)
+        for name, (pattern, expected) in rules.items():
+            if (value := getattr(self, name)) is not None and not re.fullmatch(pattern, str(value).lower()):
+                raise ValueError(f"{name} is {value!r}, but must be {expected}")
 
     def _headers(self) -> dict[str, str]:
         values = dict(N=self.n, R=self.r, W=self.w, Quorum=self.quorum, Consistency="session" if self.session else None)
@@ -67,20 +90,17 @@ class AsyncCoterie:
         if not urls:
             raise ValueError("at least one URL is required")
         for url in urls:
-            require("the URL", url, str, "a str; pass a list as *urls, and settings by name")
-            if not re.fullmatch(r"https?://[^\s,?#@/]+(/[^\s,?#]*)?", url):
-                raise ValueError(f"the URL is {url!r}, but must look like http://HOST:PORT or https://HOST:PORT")
-        require("timeout", timeout, (int, float), "a number of seconds")
-        if not (timeout > 0 and require("attempts", attempts, int, "an int") >= 1):
-            raise ValueError(f"timeout is {timeout} and attempts is {attempts}, but both must be positive")
+            valid_url(url)
+        if not require("timeout", timeout, (int, float), "a number of seconds") > 0:
+            raise ValueError(f"timeout is {timeout}, but must be positive")
         if token and not (isinstance(token, str) and re.fullmatch("[!-~]+", token := token.strip())):
             raise ValueError("the access token must consist of visible ASCII characters")
         self._transport = self._transport_type(
             urls,
-            require("tls", tls or ssl.create_default_context(), ssl.SSLContext, "an ssl.SSLContext"),
+            valid_tls(tls, urls),
             {"Authorization": f"Bearer {token}"} if token else {},
-            timeout,
-            attempts,
+            min(timeout, MAX_TIMEOUT),
+            positive("attempts", attempts),
             require("region", region, str | None, "a str"),
             fail_over_to_other_regions,
         )
@@ -164,14 +184,18 @@ class AsyncCoterie:
         on_loss: OnLoss | None = None,
         timeout: Duration | None = None,
     ) -> AsyncIterator[Lock["AsyncCoterie"]]:
-        """Holds and renews a lock during a block. If it was lost, the end of the block raises a `CoterieError`."""
-        lock = Lock(self._plain(), self.with_headers, name, ttl, on_loss)
-        await lock._acquire(owner, wait, timeout)
+        """Holds and renews a lock during a block. If it was lost, the end of the block raises a `CoterieError`.
+
+        It waits for up to `wait`, also through outages. Any end of the block releases the lock, even a cancellation.
+        """
+        lock = Lock(self._plain(), self.with_headers, name, ttl, owner, on_loss)
         try:
+            await lock._acquire(wait, timeout)
             yield lock
-        finally:
-            failure = await lock._release()
-        if failure:
+        except BaseException as cause:
+            await lock._end(cause)
+            raise
+        if failure := await lock._end(None):
             raise failure
 
     async def properties(self, bucket: str, *, timeout: Duration | None = None) -> dict[str, Any]:
@@ -220,7 +244,7 @@ class AsyncCoterie:
         return await sender.send(method.upper(), target, valid_headers(headers), body, bool(resend), wait=held)
 
     async def close(self) -> None:
-        """Closes this process's connections. Further requests fail with the code `closed`."""
+        """Closes this process's connections. Waiting calls and further requests fail with the code `closed`."""
         await self._transport.close()
 
     async def __aenter__(self) -> Self:

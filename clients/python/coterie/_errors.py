@@ -1,5 +1,6 @@
 """The errors, and what a response says about the outcome of a write."""
 
+import ssl
 from typing import Any
 
 import httpx
@@ -19,6 +20,7 @@ class CoterieError(Exception):
         self.status = status
         self.may_have_applied = may_have_applied
         self.problem: dict[str, Any] = {}  # the fields of the node's problem document
+        self._retry_after: float = 0  # seconds; infinite if the client's settings are the cause
 
     def __str__(self) -> str:
         return f"{self.code}: {self.detail}"
@@ -58,6 +60,13 @@ def _fields(response: httpx.Response) -> dict[str, Any]:
         return dict(response.json())
     except (ValueError, TypeError):
         return {}
+
+
+def is_untrusted(error: BaseException | None) -> bool:
+    """Whether a connection failed because the client has rejected the node's certificate."""
+    if error is None or isinstance(error, ssl.SSLCertVerificationError):
+        return error is not None
+    return is_untrusted(error.__cause__ or error.__context__)
 
 
 def is_absent(response: httpx.Response) -> bool:

@@ -9,7 +9,9 @@ from ._connections import Exchange
 T = TypeVar("T")
 Work = Callable[[], Coroutine[Any, Any, T]]
 
-CHECK_INTERVAL = 0.25  # seconds
+# Times are in seconds.
+CHECK_INTERVAL = 0.25
+CLEANUP_WAIT = 1
 
 
 class Task(Protocol):
@@ -17,7 +19,7 @@ class Task(Protocol):
         """Whether the task has ended."""
 
     def cancel(self) -> object:
-        """Ends the task with `asyncio.CancelledError`, at the latest when it sleeps."""
+        """Ends the task with `asyncio.CancelledError`, at the latest when it sleeps or waits."""
 
 
 class IO(Protocol):
@@ -25,6 +27,9 @@ class IO(Protocol):
 
     def spawn(self, work: Work[object]) -> Task:
         """Runs `work` in the background, with a copy of the caller's context variables."""
+
+    async def clean_up(self, work: Work[object]) -> None:
+        """Runs `work` in the background, and waits for up to `CLEANUP_WAIT`, even if the caller is being cancelled."""
 
     async def sleep(self, seconds: float) -> None:
         """Pauses the current task."""

@@ -1,11 +1,11 @@
 """What ordinary keys, maps and strong keys share: reads, iterators and deletes."""
 
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from copy import copy
 from dataclasses import replace
 from datetime import datetime
-from functools import reduce
+from functools import partial, reduce
 from threading import Event
 from typing import Generic, NamedTuple, Self, TypeVar
 
@@ -26,6 +26,7 @@ from ._arguments import (
 )
 from ._documents import Document, Sibling, entry_siblings, parse, response_siblings
 from ._errors import TRANSIENT, ConflictError, CoterieError, DecodeError
+from ._iterators import closable
 from ._nodes import LOG
 from ._sender import CONSISTENCY, CONTEXT, OVERLAP, OVERWRITE, PARTIAL, RETRY_AFTER, Resend, Sender
 from ._values import ChangePage, KeyPage, Tracked, Undecodable, Versioned
@@ -112,14 +113,16 @@ class AsyncKeys(ABC, Generic[T]):
         keys = [unlisted(key) for key in page["keys"]]
         return KeyPage(keys, page.get("next"), page.get("partial", False), page.get("missingRegions", []))
 
+    @closable
     async def keys(
         self, prefix: str = "", *, page_size: int = 1000, timeout: Duration | None = None
-    ) -> AsyncIterator[str]:
+    ) -> AsyncGenerator[str, None]:
         """Lists all keys, and logs a warning if a page is incomplete."""
         async for page in self._within(timeout)._pages(_bounds(prefix=prefix), page_size, None):
             for key in page["keys"]:
                 yield unlisted(key)
 
+    @closable
     async def range(
         self,
         prefix: str = "",
@@ -132,7 +135,7 @@ class AsyncKeys(ABC, Generic[T]):
         partition: int | None = None,
         page_size: int = 100,
         timeout: Duration | None = None,
-    ) -> AsyncIterator[Versioned[T]]:
+    ) -> AsyncGenerator[Versioned[T], None]:
         """Reads up to `limit` entries of a collection or partition. Bounds are whole keys; `start` is inclusive."""
         selection = _bounds(prefix=prefix, start=start, after=after, before=before)
         selection["from"] = selection.pop("start", None)
@@ -141,12 +144,18 @@ class AsyncKeys(ABC, Generic[T]):
             for entry in page["keys"]:
                 yield self._entry(entry)
 
-    async def watch(self, key: str | Versioned[T], *, timeout: Duration | None = None) -> AsyncIterator[Versioned[T]]:
-        """Yields a key's state and then its changes. Given a `Versioned`, it begins when the key differs from that."""
+    @closable
+    async def watch(
+        self, key: str | Versioned[T], *, timeout: Duration | None = None
+    ) -> AsyncGenerator[Versioned[T], None]:
+        """Yields a key's state and then its changes. Given a `Versioned`, it begins when the key differs from that.
+
+        It waits through outages, until its `timeout` or until it is closed.
+        """
         sender, name = self._sender.within(timeout), key.key if isinstance(key, Versioned) else key
         seen = key if isinstance(key, Versioned) else None
         target = self._target(name)
-        response = await sender.send("GET", target)
+        response = await sender.outlast_outages(partial(sender.send, "GET", target, wait=0))
         condition: dict[str, str] = {}
         while True:
             if response.status_code != 304:
@@ -154,8 +163,10 @@ class AsyncKeys(ABC, Generic[T]):
                 condition = {"If-None-Match": tag} if (tag := response.headers.get("ETag")) else {}
                 if seen is None or _state(current) != _state(seen):
                     yield (seen := current)
-            response = await sender.send("GET", f"{target}?wait={POLL_SECONDS}s", condition, wait=POLL_SECONDS)
+            poll = partial(sender.send, "GET", f"{target}?wait={POLL_SECONDS}s", condition, wait=POLL_SECONDS)
+            response = await sender.outlast_outages(poll)
 
+    @closable
     async def changes(
         self,
         since: str = "start",
@@ -165,8 +176,11 @@ class AsyncKeys(ABC, Generic[T]):
         follow: bool = True,
         page_size: int = 1000,
         timeout: Duration | None = None,
-    ) -> AsyncIterator[ChangePage[T]]:
-        """Yields the feed's pages after a cursor, "start" or "now". Without `follow`, it ends once it has caught up."""
+    ) -> AsyncGenerator[ChangePage[T], None]:
+        """Yields the feed's pages after a cursor, "start" or "now". Without `follow`, it ends once it has caught up.
+
+        With `follow`, it waits through outages, until its `timeout` or until it is closed.
+        """
         sender, wait = self._sender.without(*CONSISTENCY).within(timeout), 0
         if not require("since", since, str, "a page's cursor, 'start' or 'now'"):
             raise ValueError("since is empty, but must be a page's cursor, 'start' or 'now'")
@@ -178,7 +192,8 @@ class AsyncKeys(ABC, Generic[T]):
         while True:
             target = f"/v1/changes/{escape(self.name)}" + query(selection | {"wait": duration(wait)})
             # A cursor can be too long for the request line.
-            response = await sender.send("GET", target, valid_headers({"Last-Event-Id": since}), wait=wait)
+            poll = partial(sender.send, "GET", target, valid_headers({"Last-Event-Id": since}), wait=wait)
+            response = await (sender.outlast_outages(poll) if follow else poll())
             page = parse(response.content, "events")
             since, caught_up = page["cursor"], page.get("caughtUp", False)
             yield ChangePage([self._entry(event) for event in page["events"]], since, caught_up)

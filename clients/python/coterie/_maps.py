@@ -72,6 +72,8 @@ class AsyncMapBucket(AsyncKeys[MapValue]):
         """
         sender, target, headers = self._sender.within(timeout), self._target(key), JSON_BODY | expiry_headers(expires)
         removals = dict(remove=remove, disable=disable, clear=clear)
+        if once is True:
+            once = sender.headers.get(REQUEST_ID) or True
         update = MapUpdate(once, seen, increment=increment, add=add, assign=assign, enable=enable, **removals)
         resend, is_partial = bool(once), False
         if once and not seen and any(removals.values()):

@@ -26,7 +26,7 @@ class Request:
     method: str
     target: str
     headers: dict[str, str]
-    body: bytes = b""
+    body: bytes | Callable[[], bytes] = b""  # A function runs for each attempt.
     # Whether a write may be repeated after an unknown outcome, or how to find that out.
     resend: bool | Callable[[], Awaitable[bool]] = False
     on_resend: tuple[Callable[[], None], ...] = ()
@@ -36,3 +36,5 @@ class Request:
     wait: float | None = None  # how long the node may hold a long poll; any number, even 0, skips the queue
     read_only: bool = False  # a POST that only reads
     may_be_missing: bool = False  # a write that returns the 404 for an absent key
+    leaves_frozen_node: bool = False  # a write that fails rather than waits for such a node, if there is another
+    outlives_client: bool = False  # a cleanup, which is also sent after the client is closed

@@ -3,6 +3,7 @@
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from inspect import isawaitable
+from math import inf
 from random import uniform
 from time import monotonic
 from typing import Any, TypeVar, cast
@@ -10,7 +11,8 @@ from typing import Any, TypeVar, cast
 import httpx
 
 from ._arguments import Duration, seconds
-from ._errors import PreconditionFailedError
+from ._errors import PreconditionFailedError, UnavailableError
+from ._nodes import LOG
 from ._request import ATTEMPT, AttemptTag, Request
 from ._transport import Transport
 
@@ -18,7 +20,11 @@ T = TypeVar("T")
 Resend = bool | Callable[[], Awaitable[bool]]
 
 MAX_CONFLICTS = 64
-RETRY_AFTER = 1  # seconds, as in a node's header
+# Times are in seconds.
+RETRY_AFTER = 1  # as in a node's header
+MIN_OUTAGE_PAUSE = 0.1
+MAX_OUTAGE_PAUSE = 2
+
 CONTEXT = "Coterie-Context"
 FENCE = "Coterie-Fence"
 OVERWRITE = "Coterie-Overwrite"
@@ -37,6 +43,7 @@ class Sender:
     may_resend: bool = True
     on_resend: tuple[Callable[[], None], ...] = ()
     fails_on_partial: bool = False
+    outlives_client: bool = False
 
     def within(self, timeout: Duration | None) -> "Sender":
         return self if timeout is None else replace(self, deadline=monotonic() + seconds("timeout", timeout))
@@ -53,7 +60,7 @@ class Sender:
         method: str,
         target: str,
         headers: dict[str, str] | None = None,
-        body: bytes = b"",
+        body: bytes | Callable[[], bytes] = b"",
         resend: Resend = False,
         **fields: Any,
     ) -> Awaitable[httpx.Response]:
@@ -63,13 +70,31 @@ class Sender:
         may_add_value = method in ("PUT", "POST") and target.startswith(("/v1/kv/", "/v1/batch"))
         if resend and may_add_value and ATTEMPT not in headers:
             fields.setdefault("tag", AttemptTag())
-        return self.transport.send(
-            Request(method, target, headers, body, resend, listeners, deadline=self.deadline, **fields)
-        )
+        fields.update(deadline=self.deadline, outlives_client=self.outlives_client)
+        return self.transport.send(Request(method, target, headers, body, resend, listeners, **fields))
 
     async def pause(self, time: float) -> None:
         """Ends early at the deadline, which the next request then reports."""
         await self.transport.sleep(max(0, time if self.deadline is None else min(time, self.deadline - monotonic())))
+
+    async def outlast_outages(self, step: Callable[[], Awaitable[T]], until: float = inf) -> T:
+        """Repeats a step of a waiting call after transient errors, up to the deadline or the monotonic time `until`."""
+        pause, outage = MIN_OUTAGE_PAUSE, None
+        while True:
+            try:
+                return await step()
+            except UnavailableError as error:
+                if error.code == "timeout" and not error.status:
+                    raise error from outage
+                if monotonic() >= until or error._retry_after == inf:
+                    raise
+                if not outage:
+                    LOG.warning("a waiting call keeps trying after %s", error)
+                outage = error
+            await self.pause(min(outage._retry_after + uniform(0.5, 1) * pause, until - monotonic()))
+            if outage._retry_after and monotonic() >= until:
+                raise outage
+            pause = min(2 * pause, MAX_OUTAGE_PAUSE)
 
     async def retry_conflicts(self, prepare: Callable[[], Awaitable[Awaitable[T]]]) -> T:
         """`prepare` reads and returns the write, so that an error of the caller's function is never a conflict."""

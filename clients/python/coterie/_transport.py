@@ -17,7 +17,7 @@ from time import monotonic
 import httpx
 
 from ._connections import Exchange
-from ._errors import RETRIABLE, CoterieError, UnavailableError, is_absent, problem
+from ._errors import RETRIABLE, CoterieError, UnavailableError, is_absent, is_untrusted, problem
 from ._io import CHECK_INTERVAL, IO, Task, Work
 from ._nodes import PROBE_INTERVAL, HedgeBudget, Node, NodeSelector
 from ._request import ATTEMPT, Request
@@ -76,7 +76,16 @@ class Transport(ABC):
             call.end()
 
     async def sleep(self, seconds: float) -> None:
-        await self.state().io.sleep(max(seconds, 0))
+        """Ends early once the client is closed."""
+        io, until = self.state().io, monotonic() + seconds
+        while True:
+            await io.sleep(max(min(until - monotonic(), CHECK_INTERVAL), 0))
+            if self.is_closed or monotonic() >= until:
+                return
+
+    async def clean_up(self, work: Work[object]) -> None:
+        with suppress(RuntimeError):  # The event loop or the interpreter has ended.
+            await self.state().io.clean_up(work)
 
     def spawn(self, work: Work[object]) -> Task:
         return self.state().io.spawn(work)
@@ -138,6 +147,7 @@ class _Call:
         self.running: dict[Task, _Attempt] = {}
         self.not_before: dict[Node, float] = {}
         self.failures: dict[Node, str] = {}
+        self.untrusted: set[Node] = set()
         self.may_have_applied = self.has_ended = False
         self.resend = self.is_read or (None if callable(request.resend) else request.resend)
         self.resend_lookup: Task | None = None
@@ -152,7 +162,7 @@ class _Call:
             if self.may_have_applied and not await self.may_resend(self.left(MAX_RETRY_WINDOW)):
                 self.require_open()
                 raise result
-            await self.io.sleep(self.left(self.pause()))
+            await self.transport.sleep(self.left(self.pause()))
 
     def end(self) -> None:
         """Stops what still runs, so that a frozen node does not run it later."""
@@ -165,7 +175,7 @@ class _Call:
 
     def require_open(self) -> None:
         """Ends the call if its time is up, or the client is closed."""
-        if self.transport.is_closed:
+        if self.transport.is_closed and not self.request.outlives_client:
             self.end()
             raise CoterieError("closed", "the client is closed", 0, self.is_uncertain())
         if self.has_ended or monotonic() >= self.deadline:
@@ -189,7 +199,7 @@ class _Call:
         if probe_failure:
             return self.on_failure(node, probe_failure)
         if (pause := self.not_before.get(node, 0) - monotonic()) > 0:
-            await self.io.sleep(self.left(pause))
+            await self.transport.sleep(self.left(pause))
             expires += pause
         reserve = (expires - monotonic()) / 2
         # A request keeps its place in the queue, where it uses up one attempt after the other.
@@ -221,16 +231,19 @@ class _Call:
                 probed[node] = node.probe_failure if probe.done() else TimeoutError("timed out")
                 if probed[node]:
                     node.failed = True
-        raise UnavailableError("unreachable", self.nodes.describe_regions(), 0, self.may_have_applied)
+        error = UnavailableError("unreachable", self.nodes.describe_regions(), 0, self.may_have_applied)
+        error._retry_after = inf
+        raise error
 
     def prepare(self, node: Node, expires: float) -> _Attempt:
         request, now = self.request, monotonic()
+        body = request.body() if callable(request.body) else request.body
         connect_timeout = max(expires - now, 0) / 2
-        expires += (request.wait or 0) + len(request.body) / MIN_UPLOAD_BYTES_PER_SECOND
+        expires += (request.wait or 0) + len(body) / MIN_UPLOAD_BYTES_PER_SECOND
         headers = self.transport.headers | _lower_case(request.headers)
         if request.tag:
             headers[ATTEMPT.lower()] = str(request.tag)
-        message = httpx.Request(request.method, node.url + request.target, headers=headers, content=request.body)
+        message = httpx.Request(request.method, node.url + request.target, headers=headers, content=body)
         exchange = Exchange(message, connect_timeout, max(expires - now, 0))
         self.exchanges.append(exchange)
         if self.has_ended:
@@ -257,7 +270,8 @@ class _Call:
 
         Listings and writes are costly to repeat, so they wait until the node is frozen.
         """
-        if self.request.wait or monotonic() >= self.deadline:  # other requests may finish after the client is closed
+        # Other requests may finish after the client is closed.
+        if self.request.wait is not None or monotonic() >= self.deadline:
             self.require_open()
         if not self.nodes.uses_probes or self.transport.is_closed:
             return False
@@ -267,7 +281,7 @@ class _Call:
         if len(self.running) > 1 or not (other := self.alternative(node)):
             return False
         misses_changes = self.is_read and self.request.wait and node.sick and not other.sick
-        if misses_changes or (frozen and attempt.exchange.withdraw()):
+        if misses_changes or (frozen and (self.request.leaves_frozen_node or attempt.exchange.withdraw())):
             return True
         # A sick node must not overtake a healthy one, because its response may be stale.
         may_hedge = self.is_key_read and (node.sick or not other.sick)
@@ -313,6 +327,7 @@ class _Call:
             node.probe(CHECK_INTERVAL)
         header = response.headers.get("Retry-After", "")
         retry_after = int(header) if re.fullmatch("[0-9]{1,9}", header) else 0
+        error._retry_after = min(retry_after, MAX_RETRY_AFTER)
         if status not in RETRIABLE or retry_after > MAX_RETRY_AFTER:
             raise error
         if retry_after:
@@ -332,6 +347,10 @@ class _Call:
         self.failures[node] = f"{node.url}: {str(cause) or type(cause).__name__}"
         error = UnavailableError("unreachable", "; ".join(self.failures.values()), 0, self.may_have_applied)
         error.__cause__ = cause
+        if is_untrusted(cause):
+            self.untrusted.add(node)
+        if self.untrusted.issuperset(self.tried):
+            error._retry_after = inf
         return error
 
     async def may_resend(self, patience: float) -> bool:

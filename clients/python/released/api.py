@@ -7,7 +7,7 @@ import dis
 import inspect
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import AsyncGenerator, Generator, Iterator
 from dataclasses import is_dataclass
 from pathlib import Path
 from types import UnionType
@@ -17,6 +17,7 @@ import coterie
 
 SPECIAL_METHODS = ("__init__", "__enter__", "__exit__", "__aenter__", "__aexit__")
 CREATED_BY_CLIENT = ("Batch", "BatchResult", "Bucket", "Lock", "StrongKey", "Transaction")  # the ends of names
+SUPERTYPES: dict[object, str] = {Generator: "Iterator", AsyncGenerator: "AsyncIterator"}
 
 
 def alternatives(hint: Any) -> list[str]:
@@ -51,6 +52,8 @@ def describe_function(name: str, function: Any) -> Iterator[str]:
         yield from (f"{name}({parameter.name}) accepts {kind}" for kind in alternatives(hints[parameter.name]))
     result = "resolves to" if inspect.iscoroutinefunction(function) else "returns"
     yield f"{name}({', '.join(required)}) {result} {spell(hints['return'])}"
+    if supertype := SUPERTYPES.get(get_origin(hints["return"])):
+        yield f"{name}({', '.join(required)}) {result} {supertype}[{spell(get_args(hints['return'])[0])}]"
 
 
 def describe_class(name: str, kind: Any) -> Iterator[str]:

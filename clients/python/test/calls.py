@@ -84,6 +84,24 @@ class Calls(TestCase):
         maps = client.maps(self.name)
         maps.update("k", disable=["a"], enable=["b"], seen=maps.get("k"))
 
+    def test_every_call_accepts_the_options_of_its_bucket(self) -> None:
+        client.update_properties(self.plain.name, {"changes": "1h"})
+        for options in Options(n=3, r=3, w="all", quorum="strict"), Options(session=True), Options(quorum="local"):
+            plain: Bucket[Any] = client.bucket(self.plain.name, max, options=options)
+            maps, batch = client.maps(self.plain.name, options=options), client.batch()
+            plain.delete(plain.put(plain.overwrite("a/1", 1), 2))
+            plain.update("a/1", str)
+            plain.touch("a/1", "never")
+            maps.update("a/m", enable=["a"], disable=["b"], once=True)
+            batch.overwrite(plain, "a/2", 1)
+            batch.get(maps, "a/m")
+            batch.send_or_fail()
+            for iterator in plain.keys(), plain.range("a/"), plain.watch("a/1"), plain.changes():
+                next(iterator)
+            plain.delete("a/1")
+            plain.delete_by_prefix("a/")
+            plain.delete_all()
+
     def test_an_unchanged_key_keeps_a_watch_waiting(self) -> None:
         for bucket in self.plain, self.strong:
             for seen in bucket.overwrite("a/1", 1), *bucket.range("a/"):
@@ -95,7 +113,6 @@ class Calls(TestCase):
             batch.get(self.plain, "k")
         batch.get(client.maps(self.name, options=Options(r=9)), "k")
         self.assertEqual([each.error and each.error.code for each in batch.send()], [None] * 1001 + ["invalid-quorum"])
-        batch.get(client.maps(self.name, options=Options(r=9)), "k")
         batch.add(self.plain, "k", 1)
         with self.assertRaises(CoterieError) as failure:
             batch.send_or_fail()

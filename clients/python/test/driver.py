@@ -14,7 +14,7 @@ from threading import Event
 from typing import Any
 
 import cart
-from coterie import TEXT, AsyncCoterie, Coterie, CoterieError, MapValue, Options, Versioned
+from coterie import TEXT, AsyncCoterie, Coterie, CoterieError, Lock, MapValue, Options, Versioned
 
 IS_ASYNC = sys.argv[1:] == ["async"]
 HOUR = timedelta(hours=1)
@@ -42,6 +42,8 @@ def describe(error: CoterieError) -> str:
 
 
 class Driver:
+    kept: Any  # the last batch
+
     def connect(self, urls: str, settings: dict[str, Any]) -> None:
         self.client: Any = (AsyncCoterie if IS_ASYNC else Coterie)(
             *urls.split(","),
@@ -73,7 +75,11 @@ class Driver:
 
     async def run(self, verb: str, key: str = "", *words: str) -> object:
         if verb in ("connect", "use"):
-            getattr(self, verb)(key, dict(word.split("=", 1) for word in words))
+            try:
+                getattr(self, verb)(key, dict(word.split("=", 1) for word in words))
+            except ValueError as error:
+                names = (name for name in ("attempts", "timeout", "token", "url") if name in str(error).lower())
+                return "invalid " + next(names, str(error))
             return "ok"
         self.bucket = self.strong if verb.startswith("strong-") else self.lists
         for steps in self.key_step, self.map_step, self.bucket_step, self.lasting_step:
@@ -88,8 +94,9 @@ class Driver:
         match verb:
             case "get":
                 return self.see(await done(bucket.get(key)))
-            case "get-within":
-                return self.see(await done(bucket.get(key, timeout=0.3)))
+            case "recreate":
+                await done(bucket.put(await done(bucket.delete(await done(bucket.get(key)))), words))
+                return await done(bucket.put(await done(bucket.delete(key)), words))
             case "text":
                 return (await done(self.texts.get(key))).value
             case "put-seen":
@@ -117,6 +124,8 @@ class Driver:
         match verb:
             case "count":
                 return await done(maps.update(key, increment={"n": 1}, once="once" in words, expires=self.expires))
+            case "flag":
+                return await done(maps.update(key, enable=["c"], once=words[0]))
             case "map-fill":
                 return await done(maps.update(key, assign={"title": "Home"}, enable=["a", "b"]))
             case "map-trim":
@@ -146,6 +155,9 @@ class Driver:
                 return ", ".join([self.see(await done(bucket.get(name))) async for name in names])
             case "batch":
                 return ", ".join([result async for result in self.batch([key, *words])])
+            case "batch-again":
+                results = await done(self.kept.send())
+                return ", ".join(describe(result.error) if result.error else "ok" for result in results) or "empty"
             case "range":
                 entries = bucket.range(key, reverse="reverse" in words, page_size=2)
                 return self.entries([entry async for entry in each(entries)])
@@ -173,10 +185,7 @@ class Driver:
         """The lock, the watch and the feed stay open for later steps."""
         match verb:
             case "lock":
-                block, loss = AsyncExitStack(), Event()
-                lock = self.client.lock(key, ttl=int(words[0]), on_loss=lambda error: loss.set())
-                self.lock = await block.enter_async_context(lock) if IS_ASYNC else block.enter_context(lock)
-                self.block, self.loss = block, loss
+                await self.acquire(key, ttl=int(words[0]), wait=int(words[1]) if words[1:] else 0)
                 return self.lock.token
             case "held":
                 return self.lock.is_held
@@ -197,19 +206,53 @@ class Driver:
                 while (event := await anext(self.feed)).key != key:
                     pass
                 return self.see(event)
+            case "within":
+                await self.call(words[0], "".join(words[1:]), int(key) / 1000)
+            case "spawn":
+                self.task = asyncio.create_task(self.call(key, "".join(words), None))
+            case "cancel":
+                self.task.cancel()
+                await asyncio.wait([self.task])
             case _:
                 return NotImplemented
         return None
+
+    async def call(self, name: str, key: str, timeout: float | None) -> None:
+        bucket = self.strong if name.startswith("strong-") else self.lists
+        match name.removeprefix("strong-"):
+            case "get":
+                await done(bucket.get(key, timeout=timeout))
+            case "watch":
+                await anext(each(bucket.watch(self.seen, timeout=timeout)))
+            case "changes":
+                await anext(each(bucket.changes(timeout=timeout)))
+            case "lock":
+                await self.acquire(key, ttl=60, wait=HOUR, timeout=timeout)
+            case "batch":
+                self.kept = self.client.batch()
+                self.kept.update(self.maps, key, increment={"n": 1}, once=True)
+                await done(self.kept.send_or_fail(timeout=timeout))
+            case _:
+                raise NotImplementedError(name)
+
+    async def acquire(self, name: str, **options: Any) -> None:
+        block, loss = AsyncExitStack(), Event()
+        lock = self.client.lock(name, on_loss=lambda error: loss.set(), **options)
+        self.lock: Lock[Any] = await block.enter_async_context(lock) if IS_ASYNC else block.enter_context(lock)
+        self.block: AsyncExitStack = block
+        self.loss: Event = loss
 
     def append_to_all(self, names: list[str], item: str) -> Any:
         keys = [self.strong.key(name) for name in names]
         return self.client.transact(keys, lambda tx: [tx.put(key, [*(tx.get(key) or []), item]) for key in keys])
 
     async def batch(self, requests: list[str]) -> AsyncIterator[str]:
-        batch = self.client.batch()
+        batch = self.kept = self.client.batch()
         for verb, key, *words in (request.split(":") for request in requests):
             if verb == "count":
-                batch.update(self.maps, key, increment={"n": 1})
+                batch.update(self.maps, key, increment={"n": 1}, once="once" in words)
+            elif verb == "put":
+                batch.put(self.lists, self.seen, words)
             else:
                 getattr(batch, verb)(self.lists, key, *([words] if words else []))
         for request, result in zip(requests, await done(batch.send())):

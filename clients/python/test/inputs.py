@@ -1,5 +1,6 @@
 """What only this client must reject. Nothing here sends a request."""
 
+import ssl
 from datetime import datetime
 from typing import Any
 from unittest import TestCase
@@ -20,6 +21,14 @@ rejects(ValueError, "JSON", bucket.overwrite, "k", float("nan"))
 rejects(ValueError, "with a zone", bucket.touch, "k", datetime(2030, 1, 1))
 rejects(ValueError, "1 to 64", client.maps("b").update, "k", once="")
 rejects(ValueError, "the URL is", Coterie, f"{URL},{URL}")
+rejects(ValueError, "the URL is", Coterie, URL + "x")
+rejects(ValueError, "the URL is", Coterie, URL + "00000")
+rejects(TypeError, "tls is 'ca.pem'", Coterie, URL, tls="ca.pem")
+rejects(ValueError, "tls is a server's", Coterie, "https://127.0.0.1:1", tls=ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER))
+rejects(ValueError, "n is 'all'", Options, n="all")
+rejects(ValueError, "r is 0", Options, r=0)
+rejects(ValueError, "w is 'majority'", Options, w="majority")
+rejects(ValueError, "quorum is 2", Options, quorum=2)
 rejects(ValueError, "attempts is 0", Coterie, URL, attempts=0)
 rejects(TypeError, r"\*urls", Coterie, [URL])
 rejects(TypeError, r"the key is 0 \(int\)", bucket.get, 0)
