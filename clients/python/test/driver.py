@@ -45,16 +45,20 @@ class Driver:
     kept: Any  # the last batch
 
     def connect(self, urls: str, settings: dict[str, Any]) -> None:
+        headers = dict([settings["header"].split(":", 1)]) if "header" in settings else {}
+        needs_view = "Coterie-Request-Id" in headers  # The constructor rejects it.
         self.client: Any = (AsyncCoterie if IS_ASYNC else Coterie)(
             *urls.split(","),
             token=settings.get("token"),
             tls=tls_context(cafile=settings.get("ca")),
             timeout=int(settings.get("timeout", 60)),
             attempts=int(settings.get("attempts", 5)),
-            headers=dict([settings["header"].split(":", 1)]) if "header" in settings else None,
+            headers=None if needs_view else headers,
             region=settings.get("region"),
             fail_over_to_other_regions="failover" in settings,
         )
+        if needs_view:
+            self.client = self.client.with_headers(headers)
 
     def use(self, name: str, settings: dict[str, Any]) -> None:
         self.expires = timedelta(seconds=int(settings.pop("ttl"))) if "ttl" in settings else None
