@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { invalid } from "./arguments.js";
+import { AttemptTag } from "./attempts.js";
 import { type Entry, parseDocument, siblingsOf } from "./documents.js";
 import {
   asUnknown,
@@ -64,8 +65,9 @@ export class BatchSender {
 
   async send(items: Item[]): Promise<BatchResult[]> {
     for (let part of split(items)) {
+      const tag = part.some((item) => item.isRepeatable) ? new AttemptTag() : undefined;
       for (let attempt = 1; ; attempt++) {
-        if (!(await this.sendPart(part)) || attempt === this.scope.transport.attempts) break;
+        if (!(await this.sendPart(part, tag)) || attempt === this.scope.transport.attempts) break;
         part = await this.selectRetries(part);
         if (part.length === 0) break;
         await this.scope.deadline.sleep(RETRY_PAUSE_MS + backoffMs(attempt));
@@ -75,7 +77,7 @@ export class BatchSender {
   }
 
   /** Returns false if the whole part failed, which the transport has already retried. */
-  private async sendPart(part: Item[]): Promise<boolean> {
+  private async sendPart(part: Item[], tag?: AttemptTag): Promise<boolean> {
     let wasResent = false;
     try {
       const headers = { ...part[0]?.bucket.scope.headers, ...this.scope.headers };
@@ -87,12 +89,19 @@ export class BatchSender {
         timeoutMs: this.scope.transport.timeoutMs * (1 + Math.floor(part.length / REQUESTS_PER_TIMEOUT)),
         isRead: part.every((item) => item.isRead),
         resend: () => this.mayResend(part),
+        tag,
         onResend: () => {
           wasResent = true;
         },
       });
       const lines = Buffer.from(body).toString().split("\n");
-      for (const [index, item] of part.entries()) this.store(item, parseLine(item, lines[index]), wasResent);
+      let hasUnknownOutcome = false;
+      for (const [index, item] of part.entries()) {
+        const outcome = parseLine(item, lines[index]);
+        hasUnknownOutcome ||= outcome instanceof CoterieError && outcome.mayHaveApplied;
+        this.store(item, outcome, wasResent);
+      }
+      if (hasUnknownOutcome) tag?.onUnknownOutcome();
       return true;
     } catch (error) {
       if (!(error instanceof CoterieError)) throw error;

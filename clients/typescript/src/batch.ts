@@ -88,7 +88,7 @@ export class Batch {
     const id = `${bucket.name}/${nonEmpty("the key", key)}`;
     const isRead = fields?.op === "get";
     if (isRead) this.readKeys.add(id);
-    const isRepeatable = !(fields?.overwrite || fields?.op === "update" || this.readKeys.has(id));
+    const isRepeatable = bucket.resends && !(fields?.overwrite || fields?.op === "update" || this.readKeys.has(id));
     const line = fields && json().encode({ ...bucket.keyFields(key), ...fields });
     this.items.push({ bucket, key, id, isRead, isRepeatable, line, base64: fields?.base64 });
     return this;

@@ -6,7 +6,7 @@ import { type Fetch, fetchConnector, type HeaderFields, httpConnector, type TlsO
 import { Lock, type LockOptions } from "./locks.js";
 import { MapBucket } from "./maps.js";
 import { Node, NodeSelector } from "./nodes.js";
-import { type CallOptions, headerFields, jsonRequest, Scope } from "./scope.js";
+import { type CallOptions, defaultHeaders, jsonRequest, Scope } from "./scope.js";
 import { type SendOptions, send } from "./send.js";
 import { type AnyKey, type Snapshot, snapshot, type Transaction, transact } from "./transactions.js";
 import { Transport } from "./transport.js";
@@ -110,14 +110,14 @@ export class Coterie {
     });
     if (nodes.length === 0) throw new TypeError("at least one URL is required");
     const selector = new NodeSelector(nodes, region, failOverToOtherRegions, maxConnections);
-    const shared = { ...headerFields(headers), ...(token && { authorization: `Bearer ${token.trim()}` }) };
+    const shared = { ...defaultHeaders(headers), ...(token && { authorization: `Bearer ${token.trim()}` }) };
     this.scope = new Scope(new Transport(selector, shared, timeoutMs, attempts, maxConnections));
   }
 
   /** A view with further headers, which shares this client's connections. */
   withHeaders(headers: Record<string, string>): Coterie {
     const view: Coterie = Object.create(this);
-    view.scope = this.scope.with(headerFields(headers));
+    view.scope = this.scope.with(defaultHeaders(headers));
     return view;
   }
 

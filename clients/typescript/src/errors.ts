@@ -45,18 +45,22 @@ export function problemFields(body: Uint8Array): Record<string, unknown> {
   }
 }
 
+const codeOf = (fields: Record<string, unknown>) => /^urn:coterie:problem:(.+)/.exec(String(fields.type))?.[1];
+
+export function isUnknownOutcome(status: number, fields: Record<string, unknown>): boolean {
+  if (fields.outcome) return fields.outcome !== "not-applied";
+  return status >= 500 && codeOf(fields) !== "not-ready" && codeOf(fields) !== "insufficient-storage";
+}
+
 export function problem(
   status: number,
   fields: Record<string, unknown>,
   isRead: boolean,
   earlierMayHaveApplied: boolean,
 ): CoterieError {
-  const code = /^urn:coterie:problem:(.+)/.exec(String(fields.type))?.[1] ?? `http-${status}`;
-  const isUnknown = fields.outcome
-    ? fields.outcome !== "not-applied"
-    : status >= 500 && code !== "not-ready" && code !== "insufficient-storage";
+  const code = codeOf(fields) ?? `http-${status}`;
   // A node checks the request id before the precondition, so a 412 proves that no attempt took effect.
-  const mayHaveApplied = !isRead && (isUnknown || (earlierMayHaveApplied && status !== 412));
+  const mayHaveApplied = !isRead && (isUnknownOutcome(status, fields) || (earlierMayHaveApplied && status !== 412));
   const kind = isTransient(status) ? UnavailableError : (BY_STATUS[status] ?? CoterieError);
   const detail = String(fields.detail ?? "the response is not a Coterie problem document");
   return Object.assign(new kind(code, detail, status, mayHaveApplied), { problem: fields });

@@ -1,4 +1,5 @@
 import { invalid, nonEmpty, record } from "./arguments.js";
+import { AttemptTag } from "./attempts.js";
 import { bytesOf, type Entry, failOnAccess, parseDocument, type Sibling, siblingsOf } from "./documents.js";
 import { ConflictError, CoterieError, DecodeError, partialWrite } from "./errors.js";
 import { escapeKey, query, segment, unescapeKey } from "./escaping.js";
@@ -29,7 +30,7 @@ export interface WritePolicy {
   failOnPartial?: boolean;
 }
 
-/** If `resent` is true, a write's earlier attempt may take effect too, even after later writes or a delete. */
+/** If `resent` is true, a write was sent again after an unknown outcome, and a reader may have seen both attempts. */
 export interface Tracked<R> {
   readonly result: R;
   readonly resent: boolean;
@@ -271,10 +272,12 @@ export abstract class Keys<T> {
   }
 
   protected send(scope: Scope, write: Request, headers: HeaderFields, resend: Request["resend"]): Promise<Reply> {
+    const addsValue = !this.isStrong && write.body !== undefined;
     return scope.send({
       ...write,
       headers: { ...write.headers, ...headers },
       resend: this.policy.resend && resend,
+      tag: addsValue && this.policy.resend && resend ? new AttemptTag() : undefined,
       onResend: this.onResend,
     });
   }
@@ -296,7 +299,7 @@ export abstract class Keys<T> {
   async mayResend(scope: Scope): Promise<boolean> {
     // The write holds a connection, so waiting for another one could deadlock.
     const read = { method: "GET", target: `/v1/buckets/${this.escapedName}`, waitMs: 0 };
-    return this.policy.resend && (await scope.json<{ conflict: string }>(read, "conflict")).conflict === "siblings";
+    return (await scope.json<{ conflict: string }>(read, "conflict")).conflict === "siblings";
   }
 
   protected async readBeforeWrite(scope: Scope, target: string): Promise<PrecedingRead> {
@@ -331,6 +334,11 @@ export abstract class Keys<T> {
     const read = reply.headers["coterie-partial-read"] ?? shortfall;
     if (reply.headers[PARTIAL] && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();
     return reply;
+  }
+
+  /** @internal */
+  get resends(): boolean {
+    return this.policy.resend;
   }
 
   /** @internal */

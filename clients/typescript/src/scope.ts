@@ -1,4 +1,5 @@
 import { invalid, record, rejectUnknown, requireIntegers } from "./arguments.js";
+import { ATTEMPT } from "./attempts.js";
 import { Deadline } from "./deadline.js";
 import { parseDocument } from "./documents.js";
 import { CoterieError, hasCode } from "./errors.js";
@@ -24,6 +25,12 @@ export function headerFields(headers: HeaderFields = {}): HeaderFields {
       return [name.toLowerCase(), value];
     }),
   );
+}
+
+/** The caller's headers for several requests. With a shared attempt id, one write would cancel another. */
+export function defaultHeaders(headers?: HeaderFields): HeaderFields {
+  const { [ATTEMPT]: _, ...others } = headerFields(headers);
+  return others;
 }
 
 export function jsonRequest(method: string, target: string, document: unknown): Request {
@@ -54,7 +61,7 @@ export class Scope {
     rejectUnknown(unknown);
     if (timeoutMs !== undefined) requireIntegers({ timeoutMs }, 0);
     if (signal !== undefined && typeof signal?.aborted !== "boolean") throw invalid("signal", signal, "an AbortSignal");
-    return new Scope(this.transport, { ...this.headers, ...headerFields(headers) }, new Deadline(timeoutMs, signal));
+    return new Scope(this.transport, { ...this.headers, ...defaultHeaders(headers) }, new Deadline(timeoutMs, signal));
   }
 
   send(request: Request): Promise<Reply> {

@@ -1,6 +1,6 @@
 import { invalid, record, requireIntegers } from "./arguments.js";
 import { REQUEST_ID } from "./keys.js";
-import type { CallOptions, Scope } from "./scope.js";
+import { type CallOptions, headerFields, type Scope } from "./scope.js";
 import { bytes, text } from "./values.js";
 
 export interface SendOptions extends CallOptions {
@@ -21,6 +21,7 @@ export async function send(base: Scope, method: string, target: string, options:
   const reply = await scope.send({
     method,
     target,
+    headers: headerFields(call.headers),
     body: typeof body === "string" ? text.encode(body) : body && bytes.encode(body),
     isRead: target === "/v1/snapshot",
     resend: resend ?? (target.startsWith("/v1/transactions/") || (takesRequestId && REQUEST_ID in scope.headers)),

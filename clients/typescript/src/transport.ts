@@ -1,6 +1,7 @@
 import { performance } from "node:perf_hooks";
+import { ATTEMPT, type AttemptTag } from "./attempts.js";
 import type { Deadline } from "./deadline.js";
-import { CoterieError, isRetriable, problem, problemFields, UnavailableError } from "./errors.js";
+import { CoterieError, isRetriable, isUnknownOutcome, problem, problemFields, UnavailableError } from "./errors.js";
 import { type Exchange, type HeaderFields, isReply, type Message, type Reply } from "./http.js";
 import { HedgeBudget, type Node, type NodeSelector, PROBE_INTERVAL_MS } from "./nodes.js";
 
@@ -20,6 +21,8 @@ export interface Request extends Message {
   /** Whether a write may be repeated after an unknown outcome, or how to find that out. */
   resend?: boolean | (() => Promise<boolean>);
   onResend?: () => void;
+  /** For a write that adds a value. */
+  tag?: AttemptTag;
   /** A POST that only reads. */
   isRead?: boolean;
   /** A request for one key, whose absence is no error. */
@@ -82,7 +85,7 @@ interface Attempt {
   result: Reply | Error | undefined;
 }
 
-/** One request across all its attempts. A slow attempt may get a second one beside it, called a hedge. */
+/** One request across all its attempts. A slow attempt without a tag may get a second one beside it, called a hedge. */
 class Call {
   private readonly nodes: NodeSelector;
   private readonly isRead: boolean;
@@ -175,9 +178,10 @@ class Call {
   }
 
   private start(node: Node, endsAt: number): Attempt {
-    const { method, target, body } = this.request;
+    const { method, target, body, tag } = this.request;
+    const headers = tag ? { ...this.headers, [ATTEMPT]: tag.header } : this.headers;
     if (this.hasUnknownOutcome || this.running.length > 0) this.request.onResend?.();
-    const exchange = node.connect({ method, target, headers: this.headers, body }, (result) => {
+    const exchange = node.connect({ method, target, headers, body }, (result) => {
       this.settle(attempt, result);
     });
     const attempt: Attempt = { node, startedAt: performance.now(), endsAt, exchange, result: undefined };
@@ -212,7 +216,7 @@ class Call {
     return undefined;
   }
 
-  /** Listings are costly, and a repeated write can leave a sibling, so they wait until the node is frozen. */
+  /** Only the read of a key is cheap to repeat, so other requests wait until the node is frozen. */
   private check(attempt: Attempt, intervalMs: number): void {
     const { node } = attempt;
     node.probeAtMostEvery(intervalMs);
@@ -223,7 +227,9 @@ class Call {
     if (!other?.isIdentified || other === node || other.isDown || this.retryInMs(other) > 0) return;
     // A sick node must not overtake a healthy one, because its response may be stale.
     if (!node.isFrozen && other.isSick && (isStuck || !node.isSick)) return;
-    if (isStuck && !attempt.exchange.wasSent()) this.abort(attempt);
+    // If a write returned with its older attempt, the newer one could still arrive after a delete.
+    const mustAbandon = this.mayResend && this.request.tag !== undefined;
+    if (isStuck && (mustAbandon || !attempt.exchange.wasSent())) this.abort(attempt);
     else if (isStuck ? this.mayResend : this.transport.hedges.tryHedge()) this.start(other, this.attemptEnd());
     else void this.lookUpResend();
   }
@@ -244,7 +250,7 @@ class Call {
     // A prefix delete has to count what a failed page has deleted.
     if (!isRetriable(status) || retryAfterMs > MAX_RETRY_AFTER_MS || fields.deleted) throw error;
     if (retryAfterMs > 0) this.notBefore[node.url] = performance.now() + retryAfterMs + backoffMs(this.tried.length);
-    this.hasUnknownOutcome = error.mayHaveApplied;
+    if (isUnknownOutcome(status, fields)) this.onUnknownOutcome();
     return error;
   }
 
@@ -255,9 +261,14 @@ class Call {
 
   private onFailure(node: Node, cause: Error & { code?: string }, wasSent: boolean): CoterieError {
     node.hasFailed = true;
-    this.hasUnknownOutcome ||= wasSent && !this.isRead;
+    if (wasSent) this.onUnknownOutcome();
     this.failures[node.url] = `${node.url}: ${cause.message || cause.code || "cannot connect"}`;
     return new UnavailableError("unreachable", Object.values(this.failures).join("; "), 0, this.mayHaveApplied, cause);
+  }
+
+  private onUnknownOutcome(): void {
+    this.hasUnknownOutcome = !this.isRead;
+    this.request.tag?.onUnknownOutcome();
   }
 
   private get mayHaveApplied(): boolean {

@@ -1,21 +1,11 @@
 // Connections, timeouts and retries, against mock nodes.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createRequire } from "node:module";
-import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { Coterie } from "coterie-client";
-
-async function mock(context: TestContext, respond?: (request: IncomingMessage, response: ServerResponse) => void) {
-  const server = createServer(respond).listen(0, "127.0.0.1");
-  context.after(() => server.close().closeAllConnections());
-  await once(server, "listening");
-  return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
-}
-
-const VISIT = { increment: { visits: 1 } };
+import { mock, VISIT } from "./mock.js";
 
 test("require and import load the same classes", () => {
   assert.equal(createRequire(import.meta.url)("coterie-client").Coterie, Coterie);

@@ -1,0 +1,67 @@
+// What a resend and a repeated call send, against mock nodes.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Coterie } from "coterie-client";
+import { mock } from "./mock.js";
+
+const SIBLINGS = '{"conflict":"siblings"}';
+
+/** Replaces the random ids by letters, in the order of their first use. */
+function lettered(tags: unknown[]): string {
+  const ids = [...new Set(tags.join().match(/\b[0-9a-f]{16}\b/g))];
+  return ids.reduce((all, id, index) => all.replaceAll(id, "abcdefgh".charAt(index)), tags.join(" "));
+}
+
+test("each write that may be resent has a new id, never that of a default header", async (context) => {
+  const tags: unknown[] = [];
+  const { url } = await mock(context, ({ method, headers }, response) => {
+    if (method === "PUT" || method === "POST") tags.push(headers["coterie-attempt"] ?? "none");
+    response.end('{"status":204}');
+  });
+  const headers = { "Coterie-Attempt": "own.7" };
+  const client = new Coterie(url, { headers }).withHeaders(headers);
+  for (const resend of [true, false]) {
+    const bucket = client.bucket<number>("b", Math.max, { resend });
+    await bucket.put(await bucket.add("k", 1), 2);
+    await bucket.overwrite("k", 3);
+    await bucket.update("k", () => 4);
+    await client.maps("b", { resend }).update("k", { enable: ["a"] }, { once: "order-17" });
+    await client.batch().add(bucket, "k", 5).send();
+    assert.equal(lettered(tags.splice(0)), resend ? "a.1 b.1 c.1 d.1 e.1 f.1" : "none none none none none none");
+  }
+  await client.strongBucket("b").overwrite("k", 1);
+  await client.send("PUT", "/v1/kv/b/k");
+  await client.send("PUT", "/v1/kv/b/k", { headers });
+  assert.equal(lettered(tags), "none none own.7");
+});
+
+test("the number rises only after an unknown outcome, of a whole part or of its lines", async (context) => {
+  const tags: unknown[] = [];
+  const script = [429, 504, 429, '{"status":503}', '{"status":429}', '{"status":204}'];
+  const { url } = await mock(context, ({ method, headers }, response) => {
+    if (method === "GET") return response.end(SIBLINGS);
+    tags.push(headers["coterie-attempt"]);
+    const next = script.shift();
+    return typeof next === "number" ? response.writeHead(next).end() : response.end(`${next}\n${next}`);
+  });
+  const client = new Coterie(url);
+  const bucket = client.bucket<number>("b", Math.max);
+  await client.batch().add(bucket, "k", 1).add(bucket, "other", 1).sendOrFail();
+  assert.equal(lettered(tags), "a.1 a.1 a.2 a.2 a.3 a.3");
+});
+
+test("the attempt on a frozen node is abandoned before the next one is sent", async () => {
+  const events: unknown[] = [];
+  let frozen: string | undefined;
+  const fetch = async (url: string, { method, headers, signal }: RequestInit) => {
+    if (method === "PUT") {
+      frozen ??= new URL(url).port;
+      events.push(new Headers(headers).get("coterie-attempt"));
+      signal?.addEventListener("abort", () => events.push("abandoned"));
+    }
+    return new URL(url).port === frozen ? new Promise<never>(() => {}) : new Response(SIBLINGS);
+  };
+  const client = new Coterie(["http://127.0.0.1:1", "http://127.0.0.1:2"], { fetch, timeoutMs: 3_600_000 });
+  await client.bucket<number>("b", Math.max).add("k", 1);
+  assert.equal(lettered(events), "a.1 abandoned a.2");
+});
