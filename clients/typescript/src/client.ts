@@ -3,7 +3,7 @@ import { Batch } from "./batch.js";
 import { Bucket, StrongBucket } from "./buckets.js";
 import { segment } from "./escaping.js";
 import { type Fetch, fetchConnector, type HeaderFields, httpConnector, type TlsOptions } from "./http.js";
-import { Lock, type LockOptions } from "./locks.js";
+import { Lease, type LockOptions } from "./locks.js";
 import { MapBucket } from "./maps.js";
 import { Node, NodeSelector } from "./nodes.js";
 import { type CallOptions, defaultHeaders, jsonRequest, Scope } from "./scope.js";
@@ -62,6 +62,12 @@ export interface BucketProperties {
 
 /** `null` restores a default. */
 export type PropertyChanges = { [P in keyof BucketProperties]?: BucketProperties[P] | null };
+
+/**
+ * A lock that renews itself, and keeps the process running until it is released or lost.
+ * A process can pause until after its lease, so write through `fenced()`.
+ */
+export interface Lock extends Lease<Coterie> {}
 
 /** A test that replaces the global `fetch` expects to see the client's requests. */
 const originalFetch = globalThis.fetch;
@@ -159,7 +165,7 @@ export class Coterie {
 
   /** Acquires a lock, or fails with the code `locked`. Release it, or declare it with `await using`. */
   lock(name: string, options: LockOptions = {}): Promise<Lock> {
-    return Lock.acquire(this, this.scope, name, options);
+    return Lease.acquire(this, this.scope, name, options);
   }
 
   /** Holds a lock while `body` runs, and throws afterwards if it was lost meanwhile. */

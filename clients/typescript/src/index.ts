@@ -5,6 +5,7 @@ export {
   type BucketProperties,
   type ClientOptions,
   Coterie,
+  type Lock,
   type Options,
   type PropertyChanges,
   type Replicas,
@@ -21,7 +22,7 @@ export type { Expiry, WriteOptions } from "./expiry.js";
 export type { TlsOptions } from "./http.js";
 export type { ChangeOptions, ChangePage, Tracked, Versioned } from "./keys.js";
 export type { KeyPage, RangeOptions } from "./listings.js";
-export type { Lock, LockOptions } from "./locks.js";
+export type { LockOptions } from "./locks.js";
 export type { MapBucket, MapChanges, MapUpdateOptions, MapValue } from "./maps.js";
 export type { CallOptions } from "./scope.js";
 export type { SendOptions } from "./send.js";

@@ -60,6 +60,7 @@ interface PrecedingRead {
 }
 
 export const CONTEXT = "coterie-context";
+export const FENCE = "coterie-fence";
 export const OVERWRITE = "coterie-overwrite";
 export const REQUEST_ID = "coterie-request-id";
 export const OVERLAP = { "coterie-overlap": "true" };

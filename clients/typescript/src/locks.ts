@@ -1,9 +1,10 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import { performance } from "node:perf_hooks";
 import { record, requireIntegers } from "./arguments.js";
-import type { Coterie } from "./client.js";
 import { asUnknown, ConflictError, CoterieError, hasCode } from "./errors.js";
 import { segment } from "./escaping.js";
+import type { HeaderFields } from "./http.js";
+import { FENCE } from "./keys.js";
 import { type CallOptions, jsonRequest, type Scope } from "./scope.js";
 import { backoffMs } from "./transport.js";
 
@@ -17,18 +18,14 @@ export interface LockOptions extends CallOptions {
   waitMs?: number;
 }
 
-export const FENCE = "coterie-fence";
 /** The longest wait that a node allows for one request. */
 const MAX_WAIT_MS = 50_000;
 const RENEWALS_PER_TTL = 3;
 
 const pathOf = (name: string) => `/v1/locks/${segment("the lock name", name)}`;
 
-/**
- * A lock that renews itself, and keeps the process running until it is released or lost.
- * A process can pause until after its lease, so write through `fenced()`.
- */
-export class Lock {
+/** A held lock. The client's type is a parameter, because the client imports this module. */
+export class Lease<Client> {
   private readonly loss = new AbortController();
   private readonly end = new AbortController();
   private renewal: ReturnType<typeof setTimeout> | undefined;
@@ -37,7 +34,7 @@ export class Lock {
   readonly signal: AbortSignal = this.loss.signal;
 
   private constructor(
-    private readonly client: Coterie,
+    private readonly client: { withHeaders(headers: HeaderFields): Client },
     private readonly scope: Scope,
     readonly name: string,
     /** The fencing token, which is higher for each later holder. */
@@ -48,7 +45,12 @@ export class Lock {
   ) {}
 
   /** @internal */
-  static async acquire(client: Coterie, base: Scope, name: string, options: LockOptions): Promise<Lock> {
+  static async acquire<C>(
+    client: { withHeaders(headers: HeaderFields): C },
+    base: Scope,
+    name: string,
+    options: LockOptions,
+  ): Promise<Lease<C>> {
     const { owner = `process ${process.pid}`, ttlMs = 10_000, waitMs = 0, ...call } = record(options);
     requireIntegers({ ttlMs, waitMs }, 0);
     const scope = base.without(FENCE).begin(call);
@@ -57,10 +59,10 @@ export class Lock {
       const sentAt = performance.now();
       const wait = Math.max(0, Math.min(Math.ceil(waitUntil - sentAt), MAX_WAIT_MS));
       const request = jsonRequest("POST", pathOf(name), { owner, ttl: `${ttlMs}ms`, wait: `${wait}ms` });
-      let lock: Lock | undefined;
+      let lock: Lease<C> | undefined;
       try {
         const { token } = await scope.json<{ token: number }>({ ...request, waitMs: wait || undefined }, "token");
-        lock = new Lock(client, scope.begin({}), name, token, ttlMs, sentAt);
+        lock = new Lease(client, scope.begin({}), name, token, ttlMs, sentAt);
         // After a long wait, it is unknown how much of the lease is left.
         if (performance.now() - sentAt > ttlMs / RENEWALS_PER_TTL) await lock.renew(scope);
         lock.schedule();
@@ -79,7 +81,7 @@ export class Lock {
   }
 
   /** A client whose requests a strong key rejects once a later holder has accessed it. */
-  fenced(): Coterie {
+  fenced(): Client {
     return this.client.withHeaders({ [FENCE]: `${this.name}=${this.token}` });
   }
 

@@ -3,8 +3,7 @@ import { invalid, requireFunction } from "./arguments.js";
 import { StrongBucket, type StrongKey } from "./buckets.js";
 import { type Entry, type Sibling, siblingsOf } from "./documents.js";
 import type { Expiry } from "./expiry.js";
-import type { Versioned } from "./keys.js";
-import { FENCE } from "./locks.js";
+import { FENCE, type Versioned } from "./keys.js";
 import { jsonRequest, type Scope } from "./scope.js";
 
 // biome-ignore lint/suspicious/noExplicitAny: a bucket both takes and returns its values, so `unknown` matches none.
