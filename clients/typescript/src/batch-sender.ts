@@ -61,7 +61,7 @@ const NEWLINE = Uint8Array.of(10);
 export class BatchSender {
   private readonly results = new Map<Item, BatchResult>();
 
-  constructor(private readonly scope: Scope) {}
+  constructor(readonly scope: Scope) {}
 
   async send(items: Item[]): Promise<BatchResult[]> {
     for (let part of split(items)) {
@@ -73,7 +73,17 @@ export class BatchSender {
         await this.scope.deadline.sleep(RETRY_PAUSE_MS + backoffMs(attempt));
       }
     }
-    return items.map((item) => this.results.get(item) ?? resultOf(item, { key: item.key }, false));
+    for (const item of items) if (!item.line) this.store(item, { key: item.key }, false);
+    return items.flatMap((item) => this.results.get(item) ?? []);
+  }
+
+  hasSucceeded(item: Item): boolean {
+    return this.results.has(item) && !this.results.get(item)?.error;
+  }
+
+  /** Whether any write has taken effect, or may do so. */
+  get mayHaveApplied(): boolean {
+    return [...this.results].some(([item, { error }]) => error?.mayHaveApplied ?? !item.isRead);
   }
 
   /** Returns false if the whole part failed, which the transport has already retried. */
@@ -88,7 +98,7 @@ export class BatchSender {
         body: Buffer.concat(part.flatMap(({ line }) => (line ? [line, NEWLINE] : []))),
         timeoutMs: this.scope.transport.timeoutMs * (1 + Math.floor(part.length / REQUESTS_PER_TIMEOUT)),
         isRead: part.every((item) => item.isRead),
-        resend: () => this.mayResend(part),
+        resend: (ended) => mayResend(this.scope.until(ended), part),
         tag,
         onResend: () => {
           wasResent = true;
@@ -124,29 +134,29 @@ export class BatchSender {
     return this.results.get(item)?.error?.mayHaveApplied ?? false;
   }
 
-  private async mayResend(items: Item[]): Promise<boolean> {
-    const writes = items.filter((item) => !item.isRead);
-    if (!writes.every((item) => item.isRepeatable)) return false;
-    for (const bucket of new Set(writes.map((item) => item.bucket))) {
-      if (!(await bucket.mayResend(this.scope))) return false;
-    }
-    return true;
-  }
-
   /** A request is not retried once a later one for its key has run, because that would reorder them. */
   private async selectRetries(part: Item[]): Promise<Item[]> {
     const unknown = part.filter((item) => this.isUnknown(item) && item.isRepeatable);
-    const mayResend = await this.mayResend(unknown).catch(() => false);
+    const keepsSiblings = await mayResend(this.scope, unknown).catch(() => false);
     const finished = new Set<string>();
     const retries: Item[] = [];
     for (const item of [...part].reverse()) {
-      const isSafe = !this.isUnknown(item) || (mayResend && item.isRepeatable);
+      const isSafe = !this.isUnknown(item) || (keepsSiblings && item.isRepeatable);
       const status = this.results.get(item)?.error?.status ?? 0;
       if (isSafe && isRetriable(status) && !finished.has(item.id)) retries.unshift(item);
       else finished.add(item.id);
     }
     return retries;
   }
+}
+
+async function mayResend(scope: Scope, items: Item[]): Promise<boolean> {
+  const writes = items.filter((item) => !item.isRead);
+  if (!writes.every((item) => item.isRepeatable)) return false;
+  for (const bucket of new Set(writes.map((item) => item.bucket))) {
+    if (!(await bucket.mayResend(scope))) return false;
+  }
+  return true;
 }
 
 /** Headers apply to a whole part, so a bucket with other options starts a new one. */

@@ -16,11 +16,15 @@ interface Fields {
   base64?: string;
 }
 
-/** Many requests for ordinary keys and maps. It is not atomic, but requests for the same key run in order. */
+/**
+ * Many requests for ordinary keys and maps. It is not atomic, but requests for the same key run in order.
+ * It keeps exactly the requests that have not succeeded, so sending it again sends only those.
+ */
 export class Batch {
-  private readonly items: Item[] = [];
+  private items: Item[] = [];
   /** A later write of these keys is not resent, because the repeated read would see it. */
-  private readonly readKeys = new Set<string>();
+  private readKeys = new Set<string>();
+  private sending: Promise<unknown> | undefined;
 
   constructor(private readonly scope: Scope) {}
 
@@ -48,7 +52,7 @@ export class Batch {
     return this.append(bucket, key.key, key.version ? { op: "delete", context: key.version } : undefined);
   }
 
-  /** It is not resent after an unknown outcome, but with `once` you can send the batch again. */
+  /** It is not resent after an unknown outcome, but with `once` it counts once if you send the batch again. */
   update(
     maps: MapBucket,
     key: string,
@@ -62,16 +66,28 @@ export class Batch {
     return this.append(maps, key, effective && { ...fields, ...effective });
   }
 
-  /** Returns a result for each request, in order, whether it failed or not. */
+  /** Returns a result for each request that the batch held, in order, whether it failed or not. */
   async send(options?: CallOptions): Promise<BatchResult[]> {
-    return new BatchSender(this.scope.begin(options)).send([...this.items]);
+    return this.sendWith(new BatchSender(this.scope.begin(options)));
   }
 
-  /** Like `send`, but throws the first failure. Its `mayHaveApplied` is about the whole batch. */
+  /** Like `send`, but throws the first failure. Its `mayHaveApplied` is about all requests of this call. */
   async sendOrFail(options?: CallOptions): Promise<BatchResult[]> {
-    const results = await this.send(options);
-    const hasWritten = results.some(({ error }, index) => error?.mayHaveApplied ?? !this.items[index]?.isRead);
-    for (const { error } of results) if (error) throw withOutcome(error, hasWritten);
+    const sender = new BatchSender(this.scope.begin(options));
+    const results = await this.sendWith(sender);
+    for (const { error } of results) if (error) throw withOutcome(error, sender.mayHaveApplied);
+    return results;
+  }
+
+  private async sendWith(sender: BatchSender): Promise<BatchResult[]> {
+    // Until an earlier call has ended, it is unknown which requests are left.
+    while (this.sending) await sender.scope.deadline.bound(this.sending);
+    const results = sender.send([...this.items]).finally(() => {
+      this.items = this.items.filter((item) => !sender.hasSucceeded(item));
+      this.readKeys = new Set(this.items.filter((item) => item.isRead).map((item) => item.id));
+      this.sending = undefined;
+    });
+    this.sending = Promise.allSettled([results]);
     return results;
   }
 

@@ -123,6 +123,6 @@ export class StrongBucket<T> extends Values<T> {
   }
 
   protected override replaceAll(scope: Scope, write: Request): Promise<Reply> {
-    return this.send(scope, write, { [REQUEST_ID]: randomUUID() }, true);
+    return this.send(scope, write, { [REQUEST_ID]: scope.header(REQUEST_ID) ?? randomUUID() }, true);
   }
 }

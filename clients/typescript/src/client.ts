@@ -2,12 +2,14 @@ import { invalid, record, rejectUnknown, requireFunction, requireIntegers } from
 import { Batch } from "./batch.js";
 import { Bucket, StrongBucket } from "./buckets.js";
 import { segment } from "./escaping.js";
-import { type Fetch, fetchConnector, type HeaderFields, httpConnector, type TlsOptions } from "./http.js";
-import { Lease, type LockOptions } from "./locks.js";
+import { type Fetch, fetchConnector, type HeaderFields, httpConnector } from "./http.js";
+import { cleanupOptions, type Lease } from "./lease.js";
+import { Acquisition, type LockOptions } from "./locks.js";
 import { MapBucket } from "./maps.js";
 import { Node, NodeSelector } from "./nodes.js";
 import { type CallOptions, defaultHeaders, jsonRequest, Scope } from "./scope.js";
 import { type SendOptions, send } from "./send.js";
+import type { TlsOptions } from "./tls.js";
 import { type AnyKey, type Snapshot, snapshot, type Transaction, transact } from "./transactions.js";
 import { Transport } from "./transport.js";
 import { type Codec, json } from "./values.js";
@@ -76,6 +78,10 @@ const propertiesPath = (bucket: string) => `/v1/buckets/${segment("the bucket na
 
 function headersOf({ n, r, w, quorum, session, ...unknown }: Options): HeaderFields {
   rejectUnknown(unknown);
+  const isInvalid = (value: unknown, valid: RegExp) => value !== undefined && !valid.test(`${value}`.trim());
+  if (isInvalid(n, /^0*[1-9]$/)) throw invalid("n", n, "an integer from 1 to 9");
+  if (isInvalid(quorum, /^(sloppy|strict|local)$/i)) throw invalid("quorum", quorum, "'sloppy', 'strict' or 'local'");
+  // The node names a wrong `r` or `w`, each of which is harmless in a bucket that only writes or only reads.
   const values = Object.entries({ n, r, w, quorum, consistency: session ? "session" : undefined });
   return Object.fromEntries(
     values.filter(([, value]) => value !== undefined).map(([name, value]) => [`coterie-${name}`, `${value}`]),
@@ -102,6 +108,7 @@ export class Coterie {
     const { ca, cert, key, ...unknownTls } = record(tls ?? {}, "tls");
     rejectUnknown({ ...unknown, ...unknownTls });
     requireIntegers({ timeoutMs, attempts, maxConnections });
+    if (typeof (region ?? "") !== "string") throw invalid("region", region, "a string");
     if (fetch) requireFunction("fetch", fetch);
     if (fetch && tls) throw new TypeError("the options fetch and tls cannot be combined");
     if (token && (typeof token !== "string" || !/^[!-~]+$/.test(token.trim()))) {
@@ -164,8 +171,8 @@ export class Coterie {
   }
 
   /** Acquires a lock, or fails with the code `locked`. Release it, or declare it with `await using`. */
-  lock(name: string, options: LockOptions = {}): Promise<Lock> {
-    return Lease.acquire(this, this.scope, name, options);
+  async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    return new Acquisition(this, this.scope, name, options).run();
   }
 
   /** Holds a lock while `body` runs, and throws afterwards if it was lost meanwhile. */
@@ -178,7 +185,7 @@ export class Coterie {
       return result;
     } finally {
       // The lock expires by itself, and a failure here would hide the outcome of `body`.
-      if (lock.isHeld) await lock.release().catch(() => {});
+      if (lock.isHeld) await lock.release(cleanupOptions(this.scope)).catch(() => {});
     }
   }
 
@@ -197,7 +204,7 @@ export class Coterie {
     await this.scope.begin(options).send({ method: "DELETE", target: propertiesPath(bucket) });
   }
 
-  /** Sends any request of the HTTP API, with failover. `target` is an escaped path and query. An error status throws. */
+  /** Sends any HTTP request, with failover. `target` is an escaped path and query. An error status throws. */
   send(method: string, target: string, options: SendOptions = {}): Promise<Response> {
     return send(this.scope, method, target, options);
   }

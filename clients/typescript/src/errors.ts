@@ -35,7 +35,18 @@ const BY_STATUS: Record<number, typeof CoterieError> = {
 
 export const isTransient = (status: number) => [429, 502, 503, 504].includes(status);
 export const isRetriable = (status: number) => isTransient(status) || status === 507;
-export const hasCode = (error: unknown, code: string) => error instanceof CoterieError && error.code === code;
+export const hasCode = (error: unknown, code: string): error is CoterieError =>
+  error instanceof CoterieError && error.code === code;
+
+const permanentErrors = new WeakSet<CoterieError>();
+
+/** Marks nodes as unreachable because of a setting, so that no call waits for them. */
+export function permanent(error: UnavailableError): UnavailableError {
+  permanentErrors.add(error);
+  return error;
+}
+
+export const isOutage = (error: unknown) => error instanceof UnavailableError && !permanentErrors.has(error);
 
 export function problemFields(body: Uint8Array): Record<string, unknown> {
   try {

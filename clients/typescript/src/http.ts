@@ -2,6 +2,7 @@ import { Agent, request } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import { urlToHttpOptions } from "node:url";
 import { invalid } from "./arguments.js";
+import { checkTls, isCertificateError, type TlsOptions } from "./tls.js";
 
 /** Inside the client, header names are in lower case. */
 export type HeaderFields = Record<string, string>;
@@ -31,13 +32,6 @@ export interface Exchange {
 export type Connector = (message: Message, done: (result: Reply | Error) => void) => Exchange;
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
-/** The contents of PEM files: the cluster's CA, and a client certificate with its key. */
-export interface TlsOptions {
-  ca?: string | Uint8Array;
-  cert?: string | Uint8Array;
-  key?: string | Uint8Array;
-}
-
 /** As in `fetch`. A write on a connection that has died meanwhile would have an unknown outcome. */
 const IDLE_TIMEOUT_MS = 4000;
 /** A context can exceed the default of Node.js. */
@@ -48,6 +42,7 @@ export function httpConnector(url: string, tls: TlsOptions): Connector {
   const { protocol, hostname, port, path } = urlToHttpOptions(new URL(url));
   const prefix = path?.replace(/\/$/, "");
   const isSecure = protocol === "https:";
+  if (isSecure) checkTls(tls);
   const agent = new (isSecure ? TlsAgent : Agent)({ ...(tls as object), keepAlive: true, timeout: IDLE_TIMEOUT_MS });
   return ({ method, target, headers, body }, done) => {
     const path = prefix + target;
@@ -131,6 +126,7 @@ function failedToConnect(error?: { code?: string; syscall?: string; errors?: obj
   return (
     error?.syscall === "connect" ||
     error?.syscall === "getaddrinfo" ||
-    /CONNECT_TIMEOUT|CERT|UNABLE_TO_VERIFY/.test(error?.code ?? "")
+    /CONNECT_TIMEOUT/.test(error?.code ?? "") ||
+    isCertificateError(error)
   );
 }

@@ -5,6 +5,7 @@ import { ConflictError, CoterieError, DecodeError, partialWrite } from "./errors
 import { escapeKey, query, segment, unescapeKey } from "./escaping.js";
 import { latestExpiry } from "./expiry.js";
 import type { HeaderFields, Reply } from "./http.js";
+import { closable } from "./iterators.js";
 import { deletePages, type KeyPage, keyPage, paginate, type RangeOptions, rangePages } from "./listings.js";
 import { inexactIn, noteInexact } from "./numbers.js";
 import type { CallOptions, Scope } from "./scope.js";
@@ -147,28 +148,52 @@ export abstract class Keys<T> {
   }
 
   /** Lists all keys, and logs a warning if a page is incomplete. */
-  async *keys(prefix = "", options: CallOptions & { pageSize?: number } = {}): AsyncGenerator<string> {
-    const { pageSize, ...call } = record(options);
-    const scope = this.scope.begin(call);
-    yield* paginate(this.name, (after) => keyPage(scope, this.path, prefix, after, pageSize));
+  keys(prefix = "", options: CallOptions & { pageSize?: number } = {}): AsyncGenerator<string> {
+    return closable((closed) => {
+      const { pageSize, ...call } = record(options);
+      const scope = this.scope.begin(call).until(closed);
+      return paginate(
+        this.name,
+        (after) => keyPage(scope, this.path, prefix, after, pageSize),
+        (key) => key,
+      );
+    });
   }
 
   /** Reads a collection in key order. The prefix begins with the collection and its "/". It is not a snapshot. */
-  async *range(prefix: string, options: RangeOptions = {}): AsyncGenerator<Versioned<T>> {
-    for await (const entry of paginate(this.name, rangePages(this.scope, this.path, prefix, options))) {
-      yield this.fromEntry(entry);
-    }
+  range(prefix: string, options: RangeOptions = {}): AsyncGenerator<Versioned<T>> {
+    return closable((closed) =>
+      paginate(this.name, rangePages(this.scope, this.path, prefix, options, closed), (entry) => this.fromEntry(entry)),
+    );
   }
 
-  /** Yields the key's state, unless that is the given `Versioned`, and then its changes. Quick writes may yield one. */
-  async *watch(key: string | Versioned<T>, options?: CallOptions): AsyncGenerator<Versioned<T>, never> {
-    const scope = this.scope.begin(options);
+  /**
+   * Yields the key's state, unless that is the given `Versioned`, and then its changes. Quick writes may yield one.
+   * It keeps waiting during an outage.
+   */
+  watch(key: string | Versioned<T>, options?: CallOptions): AsyncGenerator<Versioned<T>, never> {
+    return closable((closed) => this.pollKey(this.scope.begin(options).until(closed), key));
+  }
+
+  /** Follows the bucket's change feed from "start", "now" or a page's cursor. It keeps waiting during an outage. */
+  changes(since = "start", options: ChangeOptions = {}): AsyncGenerator<ChangePage<T>, never> {
+    return closable((closed) => {
+      const { prefix = "", part, pageSize: limit, ...call } = record(options);
+      // A feed always reads a majority, and rejects these options of the bucket.
+      const scope = this.scope.without("coterie-n", "coterie-r", "coterie-w", "coterie-quorum").begin(call);
+      const filter = query({ strong: this.isStrong, prefix: escapeKey("prefix", prefix) || undefined, part, limit });
+      return this.pollFeed(scope.until(closed), filter, since);
+    });
+  }
+
+  private async *pollKey(scope: Scope, key: string | Versioned<T>): AsyncGenerator<Versioned<T>, never> {
     const name = isVersioned(key) ? key.key : key;
     let previous = isVersioned(key) ? liveVersion(key) : null;
     let headers: HeaderFields = {};
     for (let waitMs = 0; ; waitMs = LONG_POLL_MS) {
       const target = this.target(name) + (waitMs ? `?wait=${waitMs}ms` : "");
-      const reply = await scope.send({ method: "GET", target, headers, mayBeMissing: true, waitMs });
+      const request = { method: "GET", target, headers, mayBeMissing: true, waitMs };
+      const reply = await scope.retryTransient((notBefore) => scope.send({ ...request, notBefore }));
       if (reply.status === 304) continue;
       headers = reply.headers.etag ? { "if-none-match": reply.headers.etag } : {};
       const current = this.entry(name, this.siblings(name, reply), this.version(reply));
@@ -177,17 +202,15 @@ export abstract class Keys<T> {
     }
   }
 
-  /** Follows the bucket's change feed from "start", "now" or a page's cursor, until the loop is left. */
-  async *changes(since = "start", options: ChangeOptions = {}): AsyncGenerator<ChangePage<T>, never> {
-    const { prefix = "", part, pageSize: limit, ...call } = record(options);
-    const scope = this.scope.begin(call);
-    const selection = query({ strong: this.isStrong, prefix: escapeKey("prefix", prefix) || undefined, part, limit });
+  private async *pollFeed(scope: Scope, filter: string, since: string): AsyncGenerator<ChangePage<T>, never> {
     let cursor = nonEmpty("the cursor", since);
     for (let waitMs = 0; ; ) {
-      const target = `/v1/changes/${this.escapedName}?${selection}&wait=${waitMs}ms`;
+      const target = `/v1/changes/${this.escapedName}?${filter}&wait=${waitMs}ms`;
       // A cursor can be too long for the request line.
       const request = { method: "GET", target, headers: { "last-event-id": cursor }, waitMs };
-      const page = await scope.json<{ events: Entry[]; cursor: string; caughtUp: boolean }>(request, "cursor");
+      const page = await scope.retryTransient((notBefore) =>
+        scope.json<{ events: Entry[]; cursor: string; caughtUp: boolean }>({ ...request, notBefore }, "cursor"),
+      );
       // A long wait would delay the news that the consumer has caught up.
       [cursor, waitMs] = [page.cursor, page.caughtUp ? LONG_POLL_MS : RETRY_PAUSE_MS];
       yield { ...page, events: page.events.map((entry) => this.fromEntry(entry)) };
@@ -293,7 +316,7 @@ export abstract class Keys<T> {
     // A delete without a context would also remove values written after the read.
     if (!version && write.method === "DELETE") return undefined;
     const headers: HeaderFields = version ? { [CONTEXT]: version } : { [OVERWRITE]: "false" };
-    return this.send(scope, write, headers, () => this.mayResend(scope));
+    return this.send(scope, write, headers, (ended) => this.mayResend(scope.until(ended)));
   }
 
   /** @internal With last-write-wins, a late attempt could replace newer values. */

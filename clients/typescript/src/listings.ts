@@ -54,7 +54,11 @@ export async function keyPage(
 }
 
 /** Logs a warning if a page is incomplete. */
-export async function* paginate<K>(bucket: string, read: (next?: string) => Promise<Page<K>>): AsyncGenerator<K> {
+export async function* paginate<K, T>(
+  bucket: string,
+  read: (next?: string) => Promise<Page<K>>,
+  convert: (key: K) => T,
+): AsyncGenerator<T> {
   let next: string | undefined;
   let hasWarned = false;
   do {
@@ -65,16 +69,16 @@ export async function* paginate<K>(bucket: string, read: (next?: string) => Prom
         `coterie: the listing of '${bucket}' may lack keys or include deleted ones: replicas are unreachable`,
       );
     }
-    yield* page.keys;
+    for (const key of page.keys) yield convert(key);
     next = page.next;
   } while (next);
 }
 
 /** Returns the function that reads the range's pages. */
-export function rangePages(base: Scope, path: string, prefix: string, options: RangeOptions) {
+export function rangePages(base: Scope, path: string, prefix: string, options: RangeOptions, closed: AbortSignal) {
   const { from, after, before, reverse, partition, limit, pageSize = 100, ...call } = record(options);
   requireIntegers({ pageSize, limit: limit ?? 1 });
-  const scope = base.begin(call);
+  const scope = base.begin(call).until(closed);
   const range: Query = { values: true, reverse, partition };
   for (const [name, key] of Object.entries({ prefix, from, after, before })) {
     if (key !== undefined) range[name] = escapeKey(name, key);

@@ -35,8 +35,8 @@ export interface MapUpdateOptions extends WriteOptions {
 
 const MAP_TYPE = "application/vnd.coterie.map+json";
 
-export function requestId(once: boolean | string = false): string | undefined {
-  if (typeof once === "boolean") return once ? randomUUID() : undefined;
+export function requestId(once: boolean | string = false, header?: string): string | undefined {
+  if (typeof once === "boolean") return once ? (header ?? randomUUID()) : undefined;
   if (typeof once === "string" && /^[\w.-]{1,64}$/.test(once)) return once;
   throw new TypeError(`once is '${once}', but an id must be 1 to 64 of A-Z a-z 0-9 . _ -`);
 }
@@ -61,7 +61,7 @@ export class MapBucket extends Keys<MapValue> {
     const [headers, call] = splitExpiry(others);
     const scope = this.scope.begin(call);
     const target = this.target(key);
-    const id = requestId(once);
+    const id = requestId(once, scope.header(REQUEST_ID));
     const request = (document?: MapChanges) => document && jsonRequest("POST", target, document);
     let write = request(effectiveChanges(changes, seen));
     let context = seen?.version;

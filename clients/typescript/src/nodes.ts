@@ -69,19 +69,19 @@ export class Node {
     return this.probing;
   }
 
+  /** It never rejects, because most probes run in the background. */
   private async runProbe(): Promise<void> {
     this.probedAt = performance.now();
     this.silentSince = Math.min(this.silentSince, this.probedAt);
+    let timer: ReturnType<typeof setTimeout> | undefined;
     const reply = await new Promise<Reply | Error>((resolve) => {
-      const timer = setTimeout(() => {
+      const exchange = this.connect({ method: "GET", target: "/health/ready" }, resolve);
+      timer = setTimeout(() => {
         resolve(new Error("no response in time"));
         exchange.abort();
       }, PROBE_TIMEOUT_MS);
-      const exchange = this.connect({ method: "GET", target: "/health/ready" }, (result) => {
-        clearTimeout(timer);
-        resolve(result);
-      });
-    });
+    }).catch((error: Error) => error);
+    clearTimeout(timer);
     this.probing = undefined;
     this.probeFailure = isReply(reply) ? undefined : reply;
     this.hasFailed = !isReply(reply) || isTransient(reply.status);

@@ -1,10 +1,11 @@
+import { performance } from "node:perf_hooks";
 import { invalid, record, rejectUnknown, requireIntegers } from "./arguments.js";
 import { ATTEMPT } from "./attempts.js";
 import { Deadline } from "./deadline.js";
 import { parseDocument } from "./documents.js";
-import { CoterieError, hasCode } from "./errors.js";
+import { CoterieError, hasCode, isOutage } from "./errors.js";
 import type { HeaderFields, Reply } from "./http.js";
-import type { Request, Transport } from "./transport.js";
+import { backoffMs, type Request, type RetryTimes, type Transport } from "./transport.js";
 import { json, text } from "./values.js";
 
 /** What every call takes in its last argument. */
@@ -22,7 +23,11 @@ export function headerFields(headers: HeaderFields = {}): HeaderFields {
   return Object.fromEntries(
     Object.entries(record(headers, "headers")).map(([name, value]) => {
       if (typeof value !== "string") throw invalid(`the header '${name}'`, value, "a string");
-      return [name.toLowerCase(), value];
+      if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name)) throw invalid("a header's name", name, "an HTTP token");
+      // The value may be a secret, so the message omits it.
+      if (/[\0\r\n\u0100-\uffff]/.test(value.trim()))
+        throw new TypeError(`the header '${name}' has an invalid character`);
+      return [name.toLowerCase(), value.trim()];
     }),
   );
 }
@@ -49,9 +54,18 @@ export class Scope {
     return new Scope(this.transport, { ...this.headers, ...headers }, this.deadline);
   }
 
-  without(header: string): Scope {
-    const { [header]: _, ...headers } = this.headers;
-    return new Scope(this.transport, headers, this.deadline);
+  without(...names: string[]): Scope {
+    const others = Object.entries(this.headers).filter(([name]) => !names.includes(name));
+    return new Scope(this.transport, Object.fromEntries(others), this.deadline);
+  }
+
+  until(signal: AbortSignal): Scope {
+    return new Scope(this.transport, this.headers, this.deadline.until(signal));
+  }
+
+  /** A header that the caller has set for the call, a view or the client. */
+  header(name: string): string | undefined {
+    return this.headers[name] ?? this.transport.header(name);
   }
 
   /** Starts a call's clock, and rejects unknown options. */
@@ -61,7 +75,8 @@ export class Scope {
     rejectUnknown(unknown);
     if (timeoutMs !== undefined) requireIntegers({ timeoutMs }, 0);
     if (signal !== undefined && typeof signal?.aborted !== "boolean") throw invalid("signal", signal, "an AbortSignal");
-    return new Scope(this.transport, { ...this.headers, ...defaultHeaders(headers) }, new Deadline(timeoutMs, signal));
+    const deadline = new Deadline(timeoutMs, signal && [signal]);
+    return new Scope(this.transport, { ...this.headers, ...defaultHeaders(headers) }, deadline);
   }
 
   send(request: Request): Promise<Reply> {
@@ -84,6 +99,23 @@ export class Scope {
         isWrite,
         cause,
       );
+    }
+  }
+
+  /** Repeats a step of a waiting call throughout an outage. At the time `endsAt`, it throws the last failure. */
+  async retryTransient<T>(step: (notBefore: RetryTimes) => Promise<T>, endsAt = Infinity): Promise<T> {
+    const notBefore: RetryTimes = {};
+    let outage: unknown;
+    for (let failures = 1; ; failures++) {
+      try {
+        return await step(notBefore);
+      } catch (error) {
+        if (!isOutage(error)) throw error;
+        this.deadline.check(false, outage);
+        if (performance.now() >= endsAt) throw error;
+        outage = error;
+      }
+      await this.deadline.sleep(Math.min(backoffMs(failures), endsAt - performance.now()));
     }
   }
 

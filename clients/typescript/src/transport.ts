@@ -1,9 +1,18 @@
 import { performance } from "node:perf_hooks";
 import { ATTEMPT, type AttemptTag } from "./attempts.js";
 import type { Deadline } from "./deadline.js";
-import { CoterieError, isRetriable, isUnknownOutcome, problem, problemFields, UnavailableError } from "./errors.js";
+import {
+  CoterieError,
+  isRetriable,
+  isUnknownOutcome,
+  permanent,
+  problem,
+  problemFields,
+  UnavailableError,
+} from "./errors.js";
 import { type Exchange, type HeaderFields, isReply, type Message, type Reply } from "./http.js";
 import { HedgeBudget, type Node, type NodeSelector, PROBE_INTERVAL_MS } from "./nodes.js";
+import { isCertificateError } from "./tls.js";
 
 /** Half of the time for which the cluster deduplicates request ids. */
 const MAX_RETRY_WINDOW_MS = 300_000;
@@ -17,9 +26,12 @@ export const RETRY_PAUSE_MS = 1000;
 
 export const backoffMs = (failures: number) => ((1 + Math.random()) / 2) * (25 << Math.min(failures, 6));
 
+/** When the `Retry-After` of each URL ends. */
+export type RetryTimes = Record<string, number>;
+
 export interface Request extends Message {
   /** Whether a write may be repeated after an unknown outcome, or how to find that out. */
-  resend?: boolean | (() => Promise<boolean>);
+  resend?: boolean | ((ended: AbortSignal) => Promise<boolean>);
   onResend?: () => void;
   /** For a write that adds a value. */
   tag?: AttemptTag;
@@ -31,6 +43,10 @@ export interface Request extends Message {
   timeoutMs?: number;
   /** How long the node may hold the request. With any value, even 0, the request skips the queue. */
   waitMs?: number;
+  /** Shared by the requests of a waiting call. */
+  notBefore?: RetryTimes;
+  /** Whether a write that is not resent should fail on a stuck node, because its sender will try again. */
+  mayAbandon?: () => boolean;
 }
 
 /** What the requests of a client share, and the limit on those in flight. */
@@ -39,7 +55,7 @@ export class Transport {
   readonly #headers: HeaderFields;
   private readonly queue = new Set<Call>();
   /** A new iterator would have to skip the deleted entries each time. */
-  private readonly head = this.queue.values();
+  private head = this.queue.values();
   private turns = 0;
 
   constructor(
@@ -50,6 +66,10 @@ export class Transport {
     private freeConnections: number,
   ) {
     this.#headers = headers;
+  }
+
+  header(name: string): string | undefined {
+    return this.#headers[name];
   }
 
   /** Returns a successful response, a 304, or the 404 of a key that may be missing. */
@@ -64,7 +84,9 @@ export class Transport {
       while (this.queue.has(call)) await call.waitInQueue();
       return await call.run();
     } finally {
-      if (!this.queue.delete(call)) this.releaseConnection();
+      // An iterator that does not advance keeps the deleted entries reachable.
+      if (this.queue.delete(call)) this.head = this.queue.values();
+      else this.releaseConnection();
     }
   }
 
@@ -96,11 +118,12 @@ class Call {
   private endsAt: number;
   private readonly tried: Node[] = [];
   private running: Attempt[] = [];
-  private readonly notBefore: Record<string, number> = {};
+  private readonly notBefore: RetryTimes;
   private readonly failures: Record<string, string> = {};
   private hasUnknownOutcome = false;
   private mayResend: boolean;
   private resendLookup: Promise<void> | undefined;
+  private lookupEnd: AbortController | undefined;
   wake = () => {};
 
   constructor(
@@ -112,6 +135,7 @@ class Call {
   ) {
     const { method, body, timeoutMs = transport.timeoutMs, waitMs = 0 } = request;
     this.nodes = transport.nodes;
+    this.notBefore = request.notBefore ?? {};
     this.isRead = request.isRead || method === "GET" || method === "HEAD";
     this.isKeyRead = this.isRead && request.mayBeMissing === true && waitMs === 0;
     this.mayResend = this.isRead || request.resend === true;
@@ -141,6 +165,7 @@ class Call {
       }
     } finally {
       for (const attempt of this.running) this.abort(attempt);
+      this.lookupEnd?.abort();
     }
   }
 
@@ -155,7 +180,9 @@ class Call {
       if (!(await this.waitFor(node.probe(), endsAt))) return this.skip(node, new Error("no response in time"));
       node = this.nodes.choose(this.turn, this.tried);
     }
-    if (!node) throw new UnavailableError("unreachable", this.nodes.describeRegions(), 0, this.mayHaveApplied);
+    if (!node) {
+      throw permanent(new UnavailableError("unreachable", this.nodes.describeRegions(), 0, this.mayHaveApplied));
+    }
     if (node.probeFailure && probed.includes(node)) return this.skip(node, node.probeFailure);
     if (this.retryInMs(node) > 0) {
       await this.pause(this.retryInMs(node));
@@ -220,8 +247,9 @@ class Call {
   private check(attempt: Attempt, intervalMs: number): void {
     const { node } = attempt;
     node.probeAtMostEvery(intervalMs);
+    const mayAbandon = this.request.mayAbandon?.() ?? false;
     // A node that is cut off would hold a long poll without learning of changes.
-    const isStuck = node.isFrozen || (node.isSick && this.isRead && !!this.request.waitMs);
+    const isStuck = node.isFrozen || (node.isSick && (this.isRead || mayAbandon) && !!this.request.waitMs);
     if (this.running.length > 1 || !this.hasAttemptsLeft() || !(this.isKeyRead || isStuck)) return;
     const other = this.nodes.choose(this.turn, this.tried);
     if (!other?.isIdentified || other === node || other.isDown || this.retryInMs(other) > 0) return;
@@ -229,7 +257,7 @@ class Call {
     if (!node.isFrozen && other.isSick && (isStuck || !node.isSick)) return;
     // If a write returned with its older attempt, the newer one could still arrive after a delete.
     const mustAbandon = this.mayResend && this.request.tag !== undefined;
-    if (isStuck && (mustAbandon || !attempt.exchange.wasSent())) this.abort(attempt);
+    if (isStuck && (mustAbandon || mayAbandon || !attempt.exchange.wasSent())) this.abort(attempt);
     else if (isStuck ? this.mayResend : this.transport.hedges.tryHedge()) this.start(other, this.attemptEnd());
     else void this.lookUpResend();
   }
@@ -247,9 +275,10 @@ class Call {
     const error = problem(status, fields, this.isRead, this.mayHaveApplied);
     if (status >= 500 && this.nodes.usesProbes) node.probeAtMostEvery(CHECK_INTERVAL_MS);
     const retryAfterMs = 1000 * Number(headers["retry-after"]);
+    const pauseMs = Math.min(retryAfterMs, MAX_RETRY_AFTER_MS);
+    if (pauseMs > 0) this.notBefore[node.url] = performance.now() + pauseMs + backoffMs(this.tried.length);
     // A prefix delete has to count what a failed page has deleted.
     if (!isRetriable(status) || retryAfterMs > MAX_RETRY_AFTER_MS || fields.deleted) throw error;
-    if (retryAfterMs > 0) this.notBefore[node.url] = performance.now() + retryAfterMs + backoffMs(this.tried.length);
     if (isUnknownOutcome(status, fields)) this.onUnknownOutcome();
     return error;
   }
@@ -263,7 +292,9 @@ class Call {
     node.hasFailed = true;
     if (wasSent) this.onUnknownOutcome();
     this.failures[node.url] = `${node.url}: ${cause.message || cause.code || "cannot connect"}`;
-    return new UnavailableError("unreachable", Object.values(this.failures).join("; "), 0, this.mayHaveApplied, cause);
+    const detail = Object.values(this.failures).join("; ");
+    const error = new UnavailableError("unreachable", detail, 0, this.mayHaveApplied, cause);
+    return isCertificateError(cause) ? permanent(error) : error;
   }
 
   private onUnknownOutcome(): void {
@@ -277,7 +308,8 @@ class Call {
 
   private async lookUpResend(): Promise<void> {
     if (typeof this.request.resend !== "function") return;
-    this.resendLookup ??= this.request.resend().then(
+    this.lookupEnd ??= new AbortController();
+    this.resendLookup ??= this.request.resend(this.lookupEnd.signal).then(
       (isSafe) => {
         this.mayResend = isSafe;
       },

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { Coterie, DecodeError, text } from "coterie-client";
+import { Coterie, DecodeError, text, type Versioned } from "coterie-client";
 import { checkout } from "./checkout.js";
 
 const { NODES = "", SECURE = "", CA = "", TOKEN } = process.env;
@@ -80,6 +80,37 @@ test("a watch starts with the current state, and a delete's result can be replac
   const [change] = await Promise.all([watch.next(), bucket.overwrite("k", 1)]);
   await bucket.put(await bucket.delete(change.value), 2);
   assert.equal(await bucket.touch("none", { ttl: "1h" }), false);
+});
+
+test("every result for a key, deleted or not, can be passed to put", async (context) => {
+  const name = unique();
+  await client.updateProperties(name, { changes: "1h" });
+  context.after(() => client.deleteProperties(name));
+  const strong = client.strongBucket<number>(name);
+  const plain = client.bucket<number>(name, Math.max, { w: "all" });
+  for (const bucket of [strong, plain]) {
+    const sources: ((written: Versioned<number>) => Promise<Versioned<number>>)[] = [
+      async (written) => written,
+      ({ key }) => bucket.get(key),
+      async ({ key }) => (await bucket.watch(key).next()).value,
+      async ({ key }) =>
+        bucket === strong
+          ? (await client.snapshot([strong.key(key)]))[0]
+          : (await client.batch().get(plain, key).send())[0].get(plain),
+      async ({ key, value }) => {
+        for (const feed = bucket.changes("start", { prefix: key }); ; ) {
+          const event = (await feed.next()).value.events.find((each) => each.value === value);
+          if (event) return event;
+        }
+      },
+    ];
+    for (const source of sources) {
+      const key = unique();
+      await bucket.put(await source(await bucket.overwrite(key, 3)), 2);
+      await bucket.put(await source(await bucket.delete(key)), 1);
+      assert.equal((await bucket.get(key)).value, 1);
+    }
+  }
 });
 
 test("a block releases its lock, reports a loss, and a fenced bucket fences a transaction", async () => {

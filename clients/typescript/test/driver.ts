@@ -2,6 +2,8 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import {
+  type Batch,
+  type CallOptions,
   type ChangePage,
   Coterie,
   CoterieError,
@@ -19,6 +21,8 @@ let options: Options;
 let expiry: Expiry;
 let seen: Entry;
 let lock: Lock;
+let batch: Batch;
+let cancel: () => Promise<unknown>;
 let watch: AsyncIterator<Entry>;
 let feed: AsyncIterator<Entry>;
 
@@ -63,6 +67,17 @@ function buckets(verb: string) {
 }
 
 async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
+  if (verb !== "connect" && verb !== "use") return request(verb, key, words);
+  try {
+    return configure(verb, key, words);
+  } catch (error) {
+    const { message } = error as Error;
+    const option = ["attempts", "timeout", "token", "url"].find((each) => message.toLowerCase().includes(each));
+    return `invalid ${option ?? message}`;
+  }
+}
+
+function configure(verb: string, key: string, words: string[]): void {
   const { ttl, partial, ...settings } = Object.fromEntries(words.map((word) => word.split(/=(.*)/)));
   if (verb === "connect") {
     const { token, region, failover, header, attempts = 5, timeout = 60 } = settings;
@@ -76,17 +91,13 @@ async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
       headers: header && Object.fromEntries([header.split(":")]),
       maxConnections: 1,
     });
-    return;
-  }
-  if (verb === "use") {
+  } else {
     [name, options, expiry] = [
       key,
       { ...settings, resend: settings.resend ? false : undefined, failOnPartial: partial && true },
       ttl ? { ttl: `${ttl}s` } : {},
     ];
-    return;
   }
-  return request(verb, key, words);
 }
 
 async function request(verb: string, key: string, words: string[]): Promise<unknown> {
@@ -94,8 +105,9 @@ async function request(verb: string, key: string, words: string[]): Promise<unkn
   switch (verb.replace("strong-", "")) {
     case "get":
       return see(await bucket.get(key));
-    case "get-within":
-      return see(await bucket.get(key, { timeoutMs: 300 }));
+    case "recreate":
+      await bucket.put(await bucket.delete(await bucket.get(key)), words);
+      return bucket.put(await bucket.delete(key), words);
     case "edit":
       return client.bucket<object>(name, (first) => first).update(key, (old) => ({ ...old, edited: true }));
     case "counter":
@@ -120,6 +132,8 @@ async function request(verb: string, key: string, words: string[]): Promise<unkn
       return `${(await bucket.get(key)).expiresAt !== undefined}`;
     case "count":
       return maps.update(key, { increment: { n: 1 } }, { once: words.includes("once"), ...expiry });
+    case "flag":
+      return maps.update(key, { enable: ["c"] }, { once: words[0] });
     case "map-fill":
       return maps.update(key, { assign: { title: "Home" }, enable: ["a", "b"] });
     case "map-trim":
@@ -157,6 +171,8 @@ async function requestForManyKeys(verb: string, key: string, words: string[]): P
     }
     case "batch":
       return runBatch([key, ...words].map((word) => word.split(":")));
+    case "batch-again":
+      return (await batch.send()).map(({ error }) => (error ? describe(error) : "ok")).join(", ") || "empty";
     case "range":
       return show(await collect(bucket.range(key, { pageSize: 2, reverse: second === "reverse" })));
     case "delete-prefix":
@@ -190,11 +206,12 @@ async function requestForManyKeys(verb: string, key: string, words: string[]): P
 
 async function runBatch(requests: string[][]): Promise<string> {
   const { lists, maps } = buckets("batch");
-  const batch = client.batch();
+  batch = client.batch();
   for (const [verb, key = "", ...value] of requests) {
     if (verb === "add" || verb === "overwrite") batch[verb](lists, key, value);
     else if (verb === "get" || verb === "delete") batch[verb](lists, key);
-    else batch.update(maps, key, { increment: { n: 1 } });
+    else if (verb === "put") batch.put(lists, seen, value);
+    else batch.update(maps, key, { increment: { n: 1 } }, { once: value.includes("once") });
   }
   const outcomes = (await batch.send()).map((result, index) => {
     try {
@@ -212,7 +229,7 @@ async function lastingRequest(verb: string, key: string, words: string[]): Promi
   const { bucket } = buckets(verb);
   switch (verb.replace("strong-", "")) {
     case "lock":
-      lock = await client.lock(key, { ttlMs: 1000 * Number(words[0]) });
+      lock = await client.lock(key, { ttlMs: 1000 * Number(words[0]), waitMs: 1000 * Number(words[1] ?? 0) });
       return `${lock.token}`;
     case "held":
       return `${lock.isHeld}`;
@@ -232,8 +249,40 @@ async function lastingRequest(verb: string, key: string, words: string[]): Promi
       return;
     case "changed":
       return see(await find(feed, (entry) => entry.key === key));
+    case "within": {
+      const call = startCall(words[0], words[1], { timeoutMs: Number(key) });
+      return "next" in call ? call.next() : call;
+    }
+    case "spawn": {
+      const controller = new AbortController();
+      const call = startCall(key, words[0], { signal: controller.signal });
+      const ended = ("next" in call ? call.next() : call).catch(describe);
+      cancel = () => Promise.all(["next" in call ? call.return(undefined) : controller.abort(), ended]);
+      return;
+    }
+    case "cancel":
+      return cancel();
     default:
       throw new Error(`unknown step: ${verb}`);
+  }
+}
+
+function startCall(verb: string, key: string, call: CallOptions): Promise<unknown> | AsyncGenerator<unknown> {
+  const { bucket, maps } = buckets(verb);
+  switch (verb.replace("strong-", "")) {
+    case "get":
+      return bucket.get(key, call);
+    case "watch":
+      return bucket.watch(seen, call);
+    case "changes":
+      return bucket.changes("start", call);
+    case "lock":
+      return client.lock(key, { ttlMs: 60_000, waitMs: 3_600_000, ...call });
+    case "batch":
+      batch = client.batch().update(maps, key, { increment: { n: 1 } }, { once: true });
+      return batch.sendOrFail(call);
+    default:
+      throw new Error(`unknown call: ${verb}`);
   }
 }
 

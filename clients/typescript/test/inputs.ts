@@ -1,5 +1,7 @@
 // What only this client must reject. Nothing here sends a request.
 import assert from "node:assert/strict";
+import { generateKeyPairSync, X509Certificate } from "node:crypto";
+import { rootCertificates } from "node:tls";
 import { Coterie, json, text } from "coterie-client";
 
 const url = "http://127.0.0.1:1";
@@ -37,6 +39,26 @@ await assert.rejects(bucket.deleteByPrefix(undefined as never), /the prefix is u
 await assert.rejects(bucket.deleteAll("prefix" as never), /the options argument is 'prefix'/);
 await assert.rejects(client.maps("b").update("k", { once: true } as object), /operation 'once' is unknown/);
 await assert.rejects(client.snapshot(["k" as never]), /a key is 'k'/);
+assert.throws(() => client.maps("b", { n: 0 }), /n is 0/);
+assert.throws(() => client.maps("b", { quorum: "all" as never }), /quorum is 'all'/);
+assert.throws(() => new Coterie(url, { region: 1 as never }), /region is 1/);
+assert.throws(() => new Coterie(url, { headers: { "a b": "c" } }), /name is 'a b'/);
+assert.throws(() => client.withHeaders({ a: "b\nc" }), /the header 'a'/);
+
+const secure = "https://127.0.0.1:1";
+for (const name of ["ca", "cert", "key"]) {
+  for (const value of ["file.pem", 7, "-----BEGIN CERTIFICATE-----\ncut"]) {
+    assert.throws(() => new Coterie(secure, { tls: { [name]: value } }), new RegExp(`tls.${name} must be`));
+    // Without HTTPS, the option is harmless.
+    new Coterie(url, { tls: { [name]: value } });
+  }
+}
+const [cert] = rootCertificates.filter((pem) => new X509Certificate(pem).publicKey.asymmetricKeyType === "ec");
+const key = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ type: "pkcs8", format: "pem" });
+assert.throws(() => new Coterie(secure, { tls: { cert, key } }), /tls.key must belong to tls.cert/);
+for (const ca of ["", `# A comment\n${cert}`, text.encode(cert), rootCertificates.slice(0, 2) as never]) {
+  new Coterie(secure, { tls: { ca } });
+}
 
 const stalled = new Coterie(url, { maxConnections: 1, fetch: () => new Promise(() => {}) }).maps("b");
 for (let request = 0; request <= 100_000; request++) void stalled.get("k");

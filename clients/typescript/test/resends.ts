@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Coterie } from "coterie-client";
-import { mock } from "./mock.js";
+import { FakeNodes, mock, VISIT } from "./mock.js";
 
 const SIBLINGS = '{"conflict":"siblings"}';
 
@@ -64,4 +64,38 @@ test("the attempt on a frozen node is abandoned before the next one is sent", as
   const client = new Coterie(["http://127.0.0.1:1", "http://127.0.0.1:2"], { fetch, timeoutMs: 3_600_000 });
   await client.bucket<number>("b", Math.max).add("k", 1);
   assert.equal(lettered(events), "a.1 abandoned a.2");
+});
+
+test("concurrent sends of a batch repeat only its failures, and keep what is added meanwhile", async () => {
+  const script = ['{"status":204}\n{"status":403}'];
+  const client = new FakeNodes(() => script.shift() ?? '{"status":204}\n{"status":204}').client();
+  const maps = client.maps("b");
+  const batch = client.batch().update(maps, "a", VISIT).update(maps, "b", VISIT).delete(maps, { key: "absent" });
+  const sends = await Promise.all([batch.send(), batch.update(maps, "c", VISIT).send(), batch.send()]);
+  assert.deepEqual(
+    sends.map((results) => results.map(({ key }) => key).join()),
+    ["a,b,absent", "b,c", ""],
+  );
+});
+
+test("a cancelled batch drops the parts and reads that have succeeded", async () => {
+  const script = ['{"status":200}', undefined, 504, SIBLINGS, '{"status":204}\n{"status":204}'];
+  const controller = new AbortController();
+  const client = new FakeNodes(() => script.shift()).on("waiting", () => controller.abort()).client();
+  const bucket = client.bucket<number>("b", Math.max, { w: 1 });
+  const batch = client.batch().get(client.maps("b"), "read").add(bucket, "kept", 1);
+  await assert.rejects(batch.sendOrFail({ signal: controller.signal }), { code: "cancelled", mayHaveApplied: true });
+  const results = await batch.add(bucket, "read", 1).sendOrFail();
+  assert.equal(results.map(({ key }) => key).join(), "kept,read");
+});
+
+test("the request id of a call or a view is sent unchanged", async () => {
+  const nodes = new FakeNodes(() => "1");
+  const headers = { "Coterie-Request-Id": "pay-1" };
+  await nodes
+    .client()
+    .strongBucket("b")
+    .update("k", () => 2, { headers });
+  await nodes.client().withHeaders(headers).maps("b").update("k", VISIT, { once: true });
+  for (const request of nodes.requests) assert.equal(request.headers.get("coterie-request-id"), "pay-1");
 });

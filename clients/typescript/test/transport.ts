@@ -1,6 +1,7 @@
 // Connections, timeouts and retries, against mock nodes.
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import http from "node:http";
 import { createRequire } from "node:module";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
@@ -98,4 +99,12 @@ test("a lock whose renewals get no response is lost", async (context) => {
   isAcquired = true;
   if (lock.isHeld) await once(lock.signal, "abort");
   assert.equal(lock.signal.reason.code, "lost");
+});
+
+test("a probe that cannot start fails only the call", async (context) => {
+  const { url } = await mock(context);
+  context.mock.method(http, "request", () => {
+    throw new Error("an interceptor has failed");
+  });
+  await assert.rejects(new Coterie([url, url], { attempts: 1 }).properties("b"), /an interceptor has failed/);
 });
