@@ -3,7 +3,7 @@ import { Coterie, text } from "coterie-client";
 
 const [urls = "", ...workers] = process.argv.slice(2);
 const client = new Coterie(urls.split(","), { attempts: 20, timeoutMs: 60_000 });
-const bucket = client.bucket<string>("own", (a, b) => (a < b ? a : b), { codec: text });
+const bucket = client.bucket<string>("own", (a, b) => [a, b].sort()[0], { codec: text });
 
 async function work(worker: string): Promise<void> {
   for (let n = 0; ; n++) {
