@@ -22,6 +22,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
@@ -170,7 +171,9 @@ class ProxiesTest {
                                         + written.headers()
                                                 .firstValue("Coterie-Context")
                                                 .orElseThrow(),
-                                "Coterie-Attempt: %016x.2".formatted(ids.nextLong()));
+                                "Coterie-Attempt: "
+                                        + HexFormat.of().toHexDigits(ids.nextLong())
+                                        + ".2");
                 assertThat(written.statusCode()).as(written.body()).isEqualTo(204);
                 assertThat(written.headers().firstValue("Coterie-Ignored")).isEmpty();
             }
