@@ -23,8 +23,8 @@ class CoverageTest {
     /**
      * Events that need conditions which these runs lack: 65,536 forwarded writes within a minute
      * ({@code ForwardedRequestsTest}), more members or a busy relay ({@code GossiperTest}), a late
-     * message ({@code RepairTest}), expiring values ({@code ExpirySimulationTest}), or maps ({@code
-     * MapSimulationTest}).
+     * message ({@code RepairTest}), expiring values ({@code ExpirySimulationTest}), dozens of
+     * resends ({@code ResentWritesTest}), or maps ({@code MapSimulationTest}).
      */
     private static final Set<Event> COVERED_BY_OTHER_TESTS =
             EnumSet.of(
@@ -34,7 +34,8 @@ class CoverageTest {
                     Event.PURGE_REJECTED,
                     Event.RECORD_EXPIRED,
                     Event.REGISTER_EXPIRED,
-                    Event.COUNTER_TOTALS_FOLDED);
+                    Event.COUNTER_TOTALS_FOLDED,
+                    Event.CANCELLATION_OMITTED);
 
     /** Covered by runs with ring changes. */
     private static final Set<Event> RING_CHANGE_EVENTS =
