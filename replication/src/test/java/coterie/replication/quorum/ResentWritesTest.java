@@ -208,4 +208,24 @@ class ResentWritesTest {
                 .extracting(WriteRequest.ForwardWrite::context)
                 .containsExactly(replaced);
     }
+
+    @Test
+    void resendToALargeMapSendsNoPatchEvenIfItsFirstAttemptNeverArrived() {
+        start(ClusterVersion.V0_7);
+        send(
+                request(
+                        adding(
+                                IntStream.range(0, 100)
+                                        .mapToObj(i -> MapEntry.flag("f" + i))
+                                        .toList()),
+                        6,
+                        1));
+
+        send(request(adding(List.of(MapEntry.flag("resent"))), 7, 2));
+
+        assertThat(stored().values()).hasSize(101);
+        assertThat(nodes)
+                .flatMap(node -> cluster.sentBy(node, WriteRequest.ReplicatePatch.class))
+                .isEmpty();
+    }
 }
