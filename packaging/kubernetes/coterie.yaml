@@ -17,9 +17,9 @@ data:
   coterie.yaml: |
     secret-file: /run/coterie/secret
     #tls tls: {cert: /run/tls/tls.crt, key: /run/tls/tls.key, ca: /run/tls/ca.crt}
-    # Fixed when a volume is first used. The default follows the host's cores, not the pod's CPU request.
+    # A quarter of the CPU request, fixed when a volume is first used. The default follows the host's cores.
     storage:
-      shards: 2
+      shards: 1
     # A new image can be rolled back until you run `coterie upgrade --finalize`.
     upgrade:
       hold: true

@@ -40,7 +40,8 @@ public record SafetyReport(
         List<String> bucketsShortOfIdSpace,
         Health health,
         LagReport lag,
-        Map<String, Set<Integer>> uncopied)
+        Map<String, Set<Integer>> uncopied,
+        List<String> advice)
         implements MemberSafety {
 
     /** Version 0.5 cannot read two newer states, which other parts of the assessment reveal. */
@@ -65,26 +66,17 @@ public record SafetyReport(
             new MemberReports.Topic<>(
                     "safety",
                     SafetyReport.class,
-                    Map.of(
-                            "awaitedMembers",
-                            List.of(),
-                            "clock",
-                            ClockStatus.HEALTHY,
-                            "regions",
-                            List.of(),
-                            "corruption",
-                            CorruptionDocument.NONE,
-                            "unrepairedRows",
-                            0,
-                            "losses",
-                            0,
-                            "bucketsShortOfIdSpace",
-                            List.of(),
-                            "health",
-                            Health.HEALTHY,
-                            "lag",
-                            LagReport.UNKNOWN,
-                            "uncopied",
-                            Map.of()),
+                    Map.ofEntries(
+                            Map.entry("awaitedMembers", List.of()),
+                            Map.entry("clock", ClockStatus.HEALTHY),
+                            Map.entry("regions", List.of()),
+                            Map.entry("corruption", CorruptionDocument.NONE),
+                            Map.entry("unrepairedRows", 0),
+                            Map.entry("losses", 0),
+                            Map.entry("bucketsShortOfIdSpace", List.of()),
+                            Map.entry("health", Health.HEALTHY),
+                            Map.entry("lag", LagReport.UNKNOWN),
+                            Map.entry("uncopied", Map.of()),
+                            Map.entry("advice", List.of())),
                     TIMEOUT);
 }

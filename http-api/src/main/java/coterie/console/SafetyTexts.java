@@ -138,7 +138,7 @@ final class SafetyTexts {
 
     /** Advice that does not affect the verdict. */
     static List<String> notes(String name, SafetyReport report) {
-        List<String> notes = new ArrayList<>();
+        List<String> notes = new ArrayList<>(report.advice());
         if (!report.corruption().setAside().isEmpty()) {
             notes.add(
                     name

@@ -73,7 +73,8 @@ class SafetyAssessmentTest {
                 List.of(),
                 Health.HEALTHY,
                 lag,
-                Map.of());
+                Map.of(),
+                List.of());
     }
 
     private void setReport(String member, SafetyReport report) {
@@ -228,7 +229,8 @@ class SafetyAssessmentTest {
                         List.of(),
                         Health.HEALTHY,
                         LagReport.UNKNOWN,
-                        Map.of());
+                        Map.of(),
+                        List.of());
         NodeId self = new NodeId("n1");
 
         SafetyAssessment safety =
@@ -291,7 +293,8 @@ class SafetyAssessmentTest {
                                     List.of(),
                                     Health.HEALTHY,
                                     LagReport.UNKNOWN,
-                                    Map.of()));
+                                    Map.of(),
+                                    List.of()));
                     assertVerdict(assess(3, 3), Verdict.DEGRADED, reason);
                 });
     }

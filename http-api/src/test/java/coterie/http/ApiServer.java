@@ -281,6 +281,10 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private final class FakeNodeStatus implements NodeStatus {
+        @Override
+        public List<String> advice() {
+            return List.of();
+        }
 
         private volatile CompactionStatus compaction = CompactionStatus.NONE;
 

@@ -277,7 +277,9 @@ class KubernetesTest {
                         Settings.from(new SettingSources().file(directory.resolve("coterie.yaml")))
                                 .storage()
                                 .shards())
-                .hasValue(containerSpecAt("/resources/requests/cpu").asInt());
+                .hasValue(
+                        Settings.Storage.defaultShards(
+                                containerSpecAt("/resources/requests/cpu").asInt()));
     }
 
     /**

@@ -6,11 +6,13 @@ import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.RingSettings;
+import coterie.ring.NodeId;
 import coterie.storage.SiblingLimits;
 import coterie.telemetry.TelemetrySettings;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
@@ -67,17 +69,53 @@ public record Settings(
     public record Storage(
             Durability durability, Duration syncInterval, OptionalInt shards, long reserveBytes) {
 
+        /** One shard, with its share of the HTTP work, occupies about this many cores. */
+        private static final int CORES_PER_SHARD = 4;
+
         /**
          * Caps the default, because a container can see all cores of its host, and each shard costs
          * threads, memory and disk space.
          */
-        static final int MAX_DEFAULT_SHARDS = 16;
+        private static final int MAX_DEFAULT_SHARDS = 16;
+
+        /** More shards than necessary only split the batches; see docs/decisions.md. */
+        public static int defaultShards(int cores) {
+            return Math.min(Math.ceilDiv(cores, CORES_PER_SHARD), MAX_DEFAULT_SHARDS);
+        }
+
+        /** One for each core, unless the shards could not keep that many busy. */
+        public static int eventLoops(int cores, int shardCount) {
+            return Math.clamp(cores, 1, CORES_PER_SHARD * shardCount);
+        }
 
         /**
          * The number of shards for a new data directory, given the cores available for event loops.
          */
         public int shardsFor(int cores) {
-            return shards.orElse(Math.min(cores, MAX_DEFAULT_SHARDS));
+            return shards.orElse(defaultShards(cores));
+        }
+
+        /** Says why a data directory should have another number of shards, if it should. */
+        public Optional<String> shardAdvice(NodeId node, int cores, int shardCount) {
+            int wanted = shardsFor(cores);
+            String reason;
+            if (shards.isPresent() && shardCount != wanted) {
+                reason = "storage.shards is " + wanted + ", which applies only to a new one";
+            } else if (shardCount > 2 * wanted) {
+                reason = wanted + " would suit its machine, and need fewer syncs";
+            } else if (2 * shardCount < wanted) {
+                reason = "it needs " + wanted + " to use all cores";
+            } else {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    ("%s has a data directory with %s %s, but %s. See \"Change the shards\" in"
+                                    + " docs/sizing.md, or set storage.shards to %2$s.")
+                            .formatted(
+                                    node,
+                                    shardCount,
+                                    shardCount == 1 ? "shard" : "shards",
+                                    reason));
         }
     }
 

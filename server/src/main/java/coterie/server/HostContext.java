@@ -1,12 +1,12 @@
 package coterie.server;
 
+import coterie.config.Settings;
 import java.util.function.Consumer;
 
 /**
  * The resources and callbacks that the hosting process provides to a node.
  *
- * @param cores the maximum number of event loops, and the default number of shards of a new data
- *     directory
+ * @param cores the maximum number of event loops, which also decides the default number of shards
  * @param memtableBytes the maximum number of bytes that a shard buffers before they are written to
  *     LMDB
  * @param version the version of this build
@@ -52,7 +52,7 @@ public record HostContext(
         int coresPerNode = Math.max(1, cores / nodeCount);
         return new HostContext(
                 coresPerNode,
-                memtableBytes / nodeCount / coresPerNode,
+                memtableBytes / nodeCount / Settings.Storage.defaultShards(coresPerNode),
                 version,
                 onFatalError,
                 onRemoval,

@@ -50,8 +50,8 @@ import org.slf4j.LoggerFactory;
  * Assembles, starts and stops one node.
  *
  * <p>Shards are distributed over the event loops. All work of a shard, including its storage
- * callbacks, runs on the shard's loop. HTTP connections are distributed over the same loops, so a
- * request often arrives on the loop of its shard.
+ * callbacks, runs on the shard's loop. HTTP connections are distributed over all loops, including
+ * those without a shard.
  */
 public final class Server {
 
@@ -107,7 +107,15 @@ public final class Server {
                         vertx, peerSettings, storage.shardCount(), host.onFatalError());
         this.stores =
                 new ShardStores(
-                        storage, identity.dataDirectory(), transport.shards(), host.version());
+                        storage,
+                        identity.dataDirectory(),
+                        transport.shards(),
+                        host.version(),
+                        settings
+                                .storage()
+                                .shardAdvice(identity.id(), host.cores(), storage.shardCount())
+                                .stream()
+                                .toList());
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         this.metadataService =
                 new MetadataLogService(
@@ -241,7 +249,8 @@ public final class Server {
             LmdbStorage.unlock(directory);
             throw e;
         }
-        Vertx vertx = EventLoops.vertx(Math.max(1, Math.min(storage.shardCount(), host.cores())));
+        Vertx vertx =
+                EventLoops.vertx(Settings.Storage.eventLoops(host.cores(), storage.shardCount()));
         Server server = null;
         try {
             server =
@@ -266,10 +275,9 @@ public final class Server {
         // Must precede any peer message, because a peer may report
         // that this directory is an old copy.
         node.loadDiskId(diskRegistry);
-        List<ShardLoop> loops = transport.shards();
-        int httpServers = Math.min(loops.size(), EventLoops.count(vertx));
+
         LifecycleSteps.await(
-                http.listen(identity.http(), loops, httpServers),
+                http.listen(identity.http(), EventLoops.contexts(vertx)),
                 "cannot listen for clients at " + identity.http());
         if (!isFirstStart) {
             suggestPeerAddresses();

@@ -33,15 +33,22 @@ final class ShardStores implements NodeStatus {
     private final Storage storage;
     private final Path directory;
     private final String version;
+    private final List<String> advice;
     private final long startedNanos = System.nanoTime();
     private volatile List<String> setAside = List.of();
 
-    ShardStores(Storage storage, Path directory, List<ShardLoop> loops, String version)
+    ShardStores(
+            Storage storage,
+            Path directory,
+            List<ShardLoop> loops,
+            String version,
+            List<String> advice)
             throws StartException {
         this.directory = directory;
         this.storage = storage;
         this.loops = loops;
         this.version = version;
+        this.advice = advice;
         for (ShardLoop loop : loops) {
             engines.add(storage.openShard(loop.index(), loop.mailbox()));
         }
@@ -63,6 +70,11 @@ final class ShardStores implements NodeStatus {
     @Override
     public String version() {
         return version;
+    }
+
+    @Override
+    public List<String> advice() {
+        return advice;
     }
 
     @Override

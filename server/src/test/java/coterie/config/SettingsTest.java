@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,10 +61,37 @@ class SettingsTest {
 
     @Test
     void defaultShardCountIsCappedButExplicitCountIsNot() {
-        assertThat(Settings.defaults().storage().shardsFor(3)).isEqualTo(3);
+        assertThat(IntStream.of(1, 3, 7, 15, 31).map(Settings.defaults().storage()::shardsFor))
+                .containsExactly(1, 1, 2, 4, 8);
         assertThat(Settings.defaults().storage().shardsFor(383)).isEqualTo(16);
         assertThat(Settings.from(flag(Setting.STORAGE_SHARDS, "63")).storage().shardsFor(3))
                 .isEqualTo(63);
+    }
+
+    @Test
+    void everyCoreHasAnEventLoopUnlessTheShardsAreFewerThanTheDefault() {
+        for (int cores = 1; cores <= 64; cores++) {
+            assertThat(Settings.Storage.eventLoops(cores, Settings.Storage.defaultShards(cores)))
+                    .isEqualTo(cores);
+        }
+        assertThat(Settings.Storage.eventLoops(383, 1)).isEqualTo(4);
+    }
+
+    @Test
+    void shardsGetAdviceIfTheyAreFarFromTheDefaultOrContradictTheSetting() {
+        NodeId node = new NodeId("n1");
+        Settings.Storage defaults = Settings.defaults().storage();
+        Settings.Storage explicit = Settings.from(flag(Setting.STORAGE_SHARDS, "15")).storage();
+
+        assertThat(defaults.shardAdvice(node, 15, 1).orElseThrow())
+                .contains("n1", "1 shard, but it needs 4");
+        assertThat(defaults.shardAdvice(node, 15, 2)).isEmpty();
+        assertThat(defaults.shardAdvice(node, 15, 8)).isEmpty();
+        assertThat(defaults.shardAdvice(node, 15, 15).orElseThrow())
+                .contains("15 shards, but 4 would suit", "set storage.shards to 15");
+        assertThat(explicit.shardAdvice(node, 15, 15)).isEmpty();
+        assertThat(explicit.shardAdvice(node, 15, 14).orElseThrow())
+                .contains("14 shards, but storage.shards is 15");
     }
 
     @Test

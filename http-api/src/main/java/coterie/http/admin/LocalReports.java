@@ -181,6 +181,7 @@ public record LocalReports(
                         .toList(),
                 cluster.healthOf(cluster.self()),
                 lag,
-                uncopied);
+                uncopied,
+                status.advice());
     }
 }

@@ -34,4 +34,7 @@ public interface NodeStatus {
     CompactionStatus compaction();
 
     CorruptionDocument corruption();
+
+    /** Advice on the node's set-up, as whole sentences that name the node. */
+    List<String> advice();
 }

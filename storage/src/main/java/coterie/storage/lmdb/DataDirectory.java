@@ -79,9 +79,11 @@ public final class DataDirectory implements AutoCloseable {
         this.settings = settings;
         this.random = random;
         this.lockFile = lockFile;
-        // There is one shard per core, and its event loop needs as much CPU as its writer, so only
-        // half of the writers run at once.
-        this.writerPermits = new Semaphore((label.shards().shards() + 1) / 2, true);
+        // The event loops need more CPU time than the writers, which matters only if there are
+        // about
+        // as many shards as cores.
+        int cores = Runtime.getRuntime().availableProcessors();
+        this.writerPermits = new Semaphore(Math.max(cores, label.shards().shards() + 1) / 2, true);
     }
 
     /**

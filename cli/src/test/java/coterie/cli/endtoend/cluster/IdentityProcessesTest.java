@@ -239,6 +239,36 @@ class IdentityProcessesTest {
                 () -> hasPeerPorts(0, 5) && get(0, "/v1/kv/b/k?replica=n3").equals("v"));
     }
 
+    /** The procedure in docs/sizing.md. */
+    @Test
+    void replacingARunningNodeChangesItsShardsAndKeepsItsOnlyCopies() {
+        String members = "--cluster=" + clusterOption(0, 1, 2);
+        NodeUnderTest old = launch("old", "n3", 2, members, "--storage.shards=3");
+        awaitReady(launch("one", "n1", 0, members), launch("two", "n2", 1, members), old);
+        List<String> keys = writeSingleCopiesToN3();
+        String value = get(0, "/v1/kv/b/" + keys.getFirst() + "?replica=n3");
+        run("put", "b", "strong", "kept", "--strong").assertSuccess();
+        stop(old);
+        old = launch("old", "n3", 2, "--storage.shards=1");
+        awaitReady(old);
+        assertThat(run("status", "--wait-safe", "2m").assertSuccess())
+                .contains("health: safe", "n3 has a data directory with 3 shards");
+
+        awaitReady(
+                launch(
+                        "new",
+                        "n4",
+                        3,
+                        "--join=127.0.0.1:" + peerPorts.get(0),
+                        "--replace=n3",
+                        "--storage.shards=1"));
+
+        assertThat(old.exitStatus()).isZero();
+        assertThat(run("status", "--wait-safe", "2m").assertSuccess()).doesNotContain("shards");
+        assertThat(get(0, "/v1/kv/b/" + keys.getFirst() + "?replica=n4")).isEqualTo(value);
+        assertThat(get(3, "/v1/strong/b/strong")).isEqualTo("kept");
+    }
+
     @Test
     void aReplacedDirectoryStaysOutAndItsKeysCanBeRecovered() throws IOException {
         String members = "--cluster=" + clusterOption(0, 1, 2);
