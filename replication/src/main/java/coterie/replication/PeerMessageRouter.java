@@ -69,6 +69,9 @@ record PeerMessageRouter(
                     shards.postToComponent(
                             rollbackGuard, component -> component.onMessage(from, reply));
             case PeerReply reply -> {
+                if (reply instanceof PeerReply.Stored stored && stored.position() != null) {
+                    onMessage(from, stored.position());
+                }
                 int shardIndex = (int) reply.id() & ((1 << Message.SHARD_BITS) - 1);
                 if (shardIndex < shards.size()) {
                     Shard shard = shards.get(shardIndex);

@@ -171,8 +171,7 @@ public final class ShardContext {
     }
 
     public void reply(NodeId to, PeerReply reply) {
-        positionReporter.beforeReplyTo(to);
-        environment().send(to, reply);
+        environment().send(to, positionReporter.beforeReplyTo(to, reply, rings().metadata()));
     }
 
     public void onConnected(NodeId peer) {

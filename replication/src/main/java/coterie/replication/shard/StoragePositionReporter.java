@@ -1,10 +1,15 @@
 package coterie.replication.shard;
 
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.ring.NodeId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the node's storage position (its number of durable commits) to a peer before a shard
@@ -26,12 +31,26 @@ final class StoragePositionReporter {
         this.placement = placement;
     }
 
-    /** Sends a report if one is due. The reply that follows shares a packet with it. */
-    void beforeReplyTo(NodeId member) {
-        reportTo(member);
+    /**
+     * Returns the reply to send. The acknowledgement of a write carries a due report, so that
+     * smaller commits cause no more messages. Any other reply follows the report in the same
+     * packet.
+     */
+    PeerReply beforeReplyTo(NodeId member, PeerReply reply, ClusterMetadata metadata) {
+        PeerReply toSend = reply;
+        if (reply instanceof PeerReply.Stored && metadata.supports(ClusterVersion.V0_7)) {
+            PositionReport report = takeDueReport(member);
+            toSend =
+                    report == null
+                            ? reply
+                            : new PeerReply.Stored(reply.id(), reply.epoch(), report);
+        } else {
+            reportTo(member);
+        }
         if (!isPreferredWitness(member)) {
             reportToPreferredWitness();
         }
+        return toSend;
     }
 
     /**
@@ -43,6 +62,13 @@ final class StoragePositionReporter {
     }
 
     private void reportTo(NodeId member) {
+        PositionReport report = takeDueReport(member);
+        if (report != null) {
+            dependencies.environment().send(member, report);
+        }
+    }
+
+    private @Nullable PositionReport takeDueReport(NodeId member) {
         long position = dependencies.engine().lastCommitNumber();
         if (position > lastReportedByMember.getOrDefault(member, 0L)) {
             RollbackWitnesses witnesses = node.rollbackWitnesses();
@@ -52,9 +78,10 @@ final class StoragePositionReporter {
                 if (isPreferredWitness(member)) {
                     lastReportedToPreferred = position;
                 }
-                dependencies.environment().send(member, witnesses.positionReport());
+                return witnesses.positionReport();
             }
         }
+        return null;
     }
 
     /**

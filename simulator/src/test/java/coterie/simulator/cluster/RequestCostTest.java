@@ -14,6 +14,7 @@ import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.RegisterRequest;
+import coterie.replication.transport.message.RollbackMessage;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.golden.Golden;
@@ -42,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Counts the messages, bytes and syncs of each type of request in a healthy cluster, with N = 3 and
  * R = W = 2. A call is a request to another node, and its reply. Gossip, leases and sweeps do not
- * count, nor do the position reports that share a packet with a reply.
+ * count, and position reports count separately.
  */
 class RequestCostTest implements Interceptor {
 
@@ -57,6 +58,7 @@ class RequestCostTest implements Interceptor {
 
     private final List<String> calls = new ArrayList<>();
     private int replies;
+    private int positionReports;
     private long bytes;
     private int keyCount;
     private SimulatedCluster cluster;
@@ -79,6 +81,7 @@ class RequestCostTest implements Interceptor {
         } else if (message instanceof PeerReply) {
             replies++;
         } else {
+            positionReports += message instanceof RollbackMessage.PositionReport ? 1 : 0;
             return message;
         }
         bytes += Frames.encode(message).length;
@@ -122,6 +125,7 @@ class RequestCostTest implements Interceptor {
     private long measure(List<Request> requests) {
         calls.clear();
         replies = 0;
+        positionReports = 0;
         bytes = 0;
         long syncsBefore = syncs();
         List<Sample> samples = new ArrayList<>();
@@ -237,6 +241,17 @@ class RequestCostTest implements Interceptor {
                 .map(cluster.ring()::replicas)
                 .mapToInt(list -> list.contains(through, N) ? replicas - 1 : replicas)
                 .sum();
+    }
+
+    /** The more shards a node has, the more writes have a commit of their own, like this one. */
+    @Test
+    void onlyTheCoordinatorNeedsAMessageToReportItsCommit() {
+        start(N);
+        for (int place = 0; place < N; place++) {
+            assertThat(measure(List.of(prepare(SteadyLoad.Type.PUT, Quorum.Kind.SLOPPY, place))))
+                    .isEqualTo(N);
+            assertThat(positionReports).isLessThanOrEqualTo(1);
+        }
     }
 
     @Test

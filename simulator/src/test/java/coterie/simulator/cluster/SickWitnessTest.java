@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Node;
 import coterie.replication.api.Health;
+import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.HealthMessage.HealthReport;
+import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
@@ -26,7 +28,11 @@ class SickWitnessTest {
         List<NodeId> witnesses = new ArrayList<>();
         cluster.interceptor.dropFilter =
                 (to, message) -> {
-                    if (message instanceof PositionReport report && report.runId() == runId) {
+                    Message carried =
+                            message instanceof PeerReply.Stored stored
+                                    ? stored.position()
+                                    : message;
+                    if (carried instanceof PositionReport report && report.runId() == runId) {
                         witnesses.add(to);
                     }
                     return false;

@@ -85,7 +85,7 @@ final class MessageTable {
                     row(0x33, FeedPeerRequest.Watch.class, FeedPeerRequest.Watch::decode),
                     // Replies, and one-way messages that an older node may ignore.
                     row(0x81, PeerReply.ReadReply.class, PeerReply.ReadReply::decode),
-                    row(0x82, Stored.class, (id, epoch, _) -> new Stored(id, epoch)),
+                    row(0x82, Stored.class, Stored::decode),
                     row(0x83, PeerReply.ForwardReply.class, PeerReply.ForwardReply::decode),
                     row(0x84, PeerReply.Keys.class, PeerReply.Keys::decode),
                     row(0x85, Gossip.Pong.class, Gossip.Pong::decode),

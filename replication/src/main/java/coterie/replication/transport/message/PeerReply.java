@@ -3,6 +3,7 @@ package coterie.replication.transport.message;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.storage.ChangePosition;
@@ -99,11 +100,32 @@ public sealed interface PeerReply extends Message
         }
     }
 
-    /** The siblings are durable at the replica. */
-    record Stored(long id, Epoch epoch) implements PeerReply {
+    /**
+     * The siblings are durable at the replica.
+     *
+     * @param position the replica's storage position, if a report is due
+     */
+    record Stored(long id, Epoch epoch, @Nullable PositionReport position) implements PeerReply {
+
+        public Stored(long id, Epoch epoch) {
+            this(id, epoch, null);
+        }
 
         @Override
-        public void encode(Output out) {}
+        public void encode(Output out) {
+            if (position != null) {
+                position.encode(out);
+            }
+        }
+
+        static Stored decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Stored(
+                    id,
+                    epoch,
+                    in.remaining() < PositionReport.BYTES
+                            ? null
+                            : PositionReport.decode(epoch, in));
+        }
     }
 
     /**

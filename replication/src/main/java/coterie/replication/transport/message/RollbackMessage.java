@@ -82,6 +82,8 @@ public sealed interface RollbackMessage extends NodeMessage {
     record PositionReport(Epoch epoch, long runId, long position, long runOrder)
             implements RollbackMessage {
 
+        static final int BYTES = 3 * Long.BYTES;
+
         @Override
         public void encode(Output out) {
             out.u64(runId);

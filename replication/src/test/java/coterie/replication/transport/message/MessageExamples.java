@@ -245,7 +245,9 @@ final class MessageExamples {
                             random.nextBoolean(),
                             random.nextBoolean(),
                             random.nextBoolean());
-            case 1 -> new PeerReply.Stored(id, epoch);
+            case 1 ->
+                    new PeerReply.Stored(
+                            id, epoch, id % 2 == 0 ? null : new PositionReport(epoch, id, 8, 9));
             case 2 ->
                     new PeerReply.Keys(
                             id,

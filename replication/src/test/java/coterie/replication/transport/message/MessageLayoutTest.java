@@ -404,6 +404,9 @@ class MessageLayoutTest {
                 new WitnessRequest(EPOCH, 0xAB, 7, 8, 9), "a3" + header + checkpoint + progress);
         assertLayout(new WitnessReply(EPOCH, 0xAB, 7, 8, 9), "a4" + header + checkpoint + progress);
         assertLayout(new PositionReport(EPOCH, 0xAB, 8, 9), "a5" + header + progress);
+        assertLayout(
+                new PeerReply.Stored(ID, EPOCH, new PositionReport(EPOCH, 0xAB, 8, 9)),
+                "82" + HEADER + "00000000000000ab" + progress);
 
         assertThat(decoded("a3" + header + checkpoint))
                 .isEqualTo(new WitnessRequest(EPOCH, 0xAB, 7, 0, 0));
