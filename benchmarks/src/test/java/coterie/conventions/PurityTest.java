@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
+import coterie.storage.version.DotList;
 import java.nio.Buffer;
 import java.util.Collection;
 import java.util.Map;
@@ -197,9 +198,12 @@ class PurityTest {
                 type -> {
                     boolean collection =
                             type.isAssignableTo(Map.class) || type.isAssignableTo(Collection.class);
+                    // DotList is an immutable collection class.
                     return type.isAssignableTo(Buffer.class)
                             || type.isAssignableTo(StringBuilder.class)
-                            || (collection && !type.isInterface());
+                            || (collection
+                                    && !type.isInterface()
+                                    && !type.isEquivalentTo(DotList.class));
                 });
     }
 }

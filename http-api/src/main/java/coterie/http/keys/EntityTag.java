@@ -4,6 +4,7 @@ import coterie.ring.Key;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.DotList;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import java.util.Arrays;
@@ -47,10 +48,12 @@ final class EntityTag {
         return tag.text();
     }
 
-    private void add(List<Dot> dots) {
+    private void add(DotList dots) {
         add(dots.size());
         for (int i = 0; i < dots.size(); i++) {
-            add(dots.get(i));
+            add(dots.incarnation(i));
+            add(dots.firstCounter(i));
+            add(dots.counter(i));
         }
     }
 

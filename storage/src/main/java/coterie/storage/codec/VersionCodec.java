@@ -9,13 +9,13 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.CompressedBlock;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.DotList;
 import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 
@@ -49,53 +49,37 @@ public final class VersionCodec {
 
     /** Writes a context. */
     public static void encode(Output out, CausalContext context) {
-        encode(out, context, actorsOf(context));
+        encode(out, context, context.greatestDots());
     }
 
-    private static void encode(Output out, CausalContext context, Actor[] actors) {
-        out.varint(actors.length);
-        for (Actor actor : actors) {
-            out.u64(actor.incarnation());
-            out.varint(actor.firstCounter());
+    /**
+     * @param actors one dot of each actor, in the order of the table
+     */
+    private static void encode(Output out, CausalContext context, DotList actors) {
+        out.varint(actors.size());
+        for (int i = 0; i < actors.size(); i++) {
+            out.u64(actors.incarnation(i));
+            out.varint(actors.firstCounter(i));
         }
         encodeDots(out, context.vector(), actors);
         encodeDots(out, context.singleDots(), actors);
     }
 
-    /** The sorted actors of a context. */
-    private static Actor[] actorsOf(CausalContext context) {
-        List<Dot> vector = context.vector();
-        Actor[] actors = new Actor[vector.size() + context.singleDots().size()];
-        for (int i = 0; i < actors.length; i++) {
-            actors[i] =
-                    (i < vector.size()
-                                    ? vector.get(i)
-                                    : context.singleDots().get(i - vector.size()))
-                            .actor();
-        }
-        if (actors.length == vector.size()) {
-            return actors;
-        }
-        Arrays.sort(actors);
-        int distinct = 1;
-        for (Actor actor : actors) {
-            if (!actor.equals(actors[distinct - 1])) {
-                actors[distinct++] = actor;
-            }
-        }
-        return Arrays.copyOf(actors, distinct);
-    }
-
-    private static void encodeDots(Output out, List<Dot> dots, Actor[] actors) {
+    private static void encodeDots(Output out, DotList dots, DotList actors) {
         out.varint(dots.size());
         for (int i = 0; i < dots.size(); i++) {
-            encodeDot(out, dots.get(i), actors);
+            out.varint(actors.ceilingIndex(dots.incarnation(i), dots.firstCounter(i), 0));
+            out.varint(dots.counter(i) - dots.firstCounter(i));
         }
     }
 
-    private static void encodeDot(Output out, Dot dot, Actor[] actors) {
-        out.varint(Arrays.binarySearch(actors, dot.actor()));
-        out.varint(dot.counter() - dot.actor().firstCounter());
+    /** The context must cover the dot, so that its actor is in the table. */
+    private static void encodeDot(Output out, Dot dot, DotList actors) {
+        Actor actor = dot.actor();
+        int index = actors.ceilingIndex(actor.incarnation(), actor.firstCounter(), 0);
+        assert actors.hasActor(index, actor.incarnation(), actor.firstCounter()) : dot;
+        out.varint(index);
+        out.varint(dot.counter() - actor.firstCounter());
     }
 
     /** Reads a context. */
@@ -103,65 +87,68 @@ public final class VersionCodec {
         return decodeContext(in, decodeActors(in));
     }
 
-    private static CausalContext decodeContext(Input in, Actor[] actors) throws MalformedException {
-        List<Dot> vector = decodeDots(in, actors);
-        List<Dot> individualDots = decodeDots(in, actors);
-        CausalContext context = CausalContext.of(vector, individualDots);
-        boolean isCanonical =
-                context.vector().equals(vector) && context.singleDots().equals(individualDots);
-        if (!isCanonical || !Arrays.equals(actorsOf(context), actors)) {
+    private static CausalContext decodeContext(Input in, long[] actors) throws MalformedException {
+        CausalContext context =
+                CausalContext.ofCanonical(decodeDots(in, actors), decodeDots(in, actors));
+        if (context == null || 2 * context.greatestDots().size() != actors.length) {
             throw new MalformedException("a context is not in its canonical form");
         }
         return context;
     }
 
-    private static Actor[] decodeActors(Input in) throws MalformedException {
-        int count = in.count(MIN_ACTOR_BYTES);
-        Actor[] actors = new Actor[count];
-        for (int i = 0; i < count; i++) {
+    /** Returns the table, with the incarnation and then the first counter of each actor. */
+    private static long[] decodeActors(Input in) throws MalformedException {
+        long[] actors = new long[2 * in.count(MIN_ACTOR_BYTES)];
+        for (int i = 0; i < actors.length; i += 2) {
             long incarnation = in.u64();
             long firstCounter = in.varint();
             if (firstCounter < 1) {
                 throw new MalformedException(
                         "an actor's first counter must be positive, but is " + firstCounter);
             }
-            Actor actor = new Actor(incarnation, firstCounter);
-            if (i > 0 && actors[i - 1].compareTo(actor) >= 0) {
+            int order = i == 0 ? 1 : Long.compareUnsigned(incarnation, actors[i - 2]);
+            if (order < 0 || (order == 0 && firstCounter <= actors[i - 1])) {
                 throw new MalformedException("the actors are not in order");
             }
-            actors[i] = actor;
+            actors[i] = incarnation;
+            actors[i + 1] = firstCounter;
         }
         return actors;
     }
 
-    private static List<Dot> decodeDots(Input in, Actor[] actors) throws MalformedException {
+    private static DotList decodeDots(Input in, long[] actors) throws MalformedException {
         int count = in.count(MIN_DOT_BYTES);
         if (count == 0) {
-            return List.of();
+            return DotList.EMPTY;
         }
-        Dot[] dots = new Dot[count];
-        for (int i = 0; i < count; i++) {
-            dots[i] = decodeDot(in, actors);
+        long[] words = new long[DotList.WORDS_PER_DOT * count];
+        for (int next = 0; next < words.length; ) {
+            int offset = decodeActorOffset(in, actors);
+            words[next++] = actors[offset];
+            words[next++] = actors[offset + 1];
+            words[next++] = decodeCounter(in, actors[offset + 1]);
         }
-        // An immutable list is not copied again.
-        return List.of(dots);
+        return new DotList(words);
     }
 
-    private static Dot decodeDot(Input in, Actor[] actors) throws MalformedException {
+    private static int decodeActorOffset(Input in, long[] actors) throws MalformedException {
         long index = in.varint();
-        long counterOffset = in.varint();
-        if (index < 0 || index >= actors.length) {
+        if (index < 0 || index >= actors.length / 2) {
             throw new MalformedException(
                     "actor index "
                             + Long.toUnsignedString(index)
                             + " is out of range for table size "
-                            + actors.length);
+                            + actors.length / 2);
         }
-        Actor actor = actors[(int) index];
-        if (counterOffset < 0 || counterOffset > Long.MAX_VALUE - actor.firstCounter()) {
+        return 2 * (int) index;
+    }
+
+    private static long decodeCounter(Input in, long firstCounter) throws MalformedException {
+        long counterOffset = in.varint();
+        if (counterOffset < 0 || counterOffset > Long.MAX_VALUE - firstCounter) {
             throw new MalformedException("a dot's counter exceeds 63 bits");
         }
-        return new Dot(actor, actor.firstCounter() + counterOffset);
+        return firstCounter + counterOffset;
     }
 
     /** Writes a value. */
@@ -242,7 +229,7 @@ public final class VersionCodec {
 
     /** Writes siblings with their context. */
     public static void encode(Output out, Siblings siblings) {
-        Actor[] actors = actorsOf(siblings.context());
+        DotList actors = siblings.context().greatestDots();
         encode(out, siblings.context(), actors);
         out.varint(siblings.values().size());
         for (int i = 0; i < siblings.values().size(); i++) {
@@ -263,12 +250,19 @@ public final class VersionCodec {
 
     /** Reads siblings with their context. */
     public static Siblings decodeSiblings(Input in) throws MalformedException {
-        Actor[] actors = decodeActors(in);
+        long[] actors = decodeActors(in);
         CausalContext context = decodeContext(in, actors);
         int count = in.count(MIN_SIBLING_BYTES);
         Sibling[] values = new Sibling[count];
+        int previousOffset = -1;
         for (int i = 0; i < count; i++) {
-            Dot dot = decodeDot(in, actors);
+            int offset = decodeActorOffset(in, actors);
+            Actor actor =
+                    offset == previousOffset
+                            ? values[i - 1].dot().actor()
+                            : new Actor(actors[offset], actors[offset + 1]);
+            previousOffset = offset;
+            Dot dot = new Dot(actor, decodeCounter(in, actor.firstCounter()));
             if (i > 0 && values[i - 1].dot().compareTo(dot) >= 0) {
                 throw new MalformedException("the siblings are not in order");
             }
@@ -329,17 +323,18 @@ public final class VersionCodec {
 
     /** Writes a patch. */
     public static void encode(Output out, MapPatch patch) {
-        Actor[] actors = actorsOf(patch.baseContext());
+        DotList actors = patch.baseContext().greatestDots();
         encode(out, patch.baseContext(), actors);
-        encodeDots(out, patch.removed(), actors);
+        out.varint(patch.removed().size());
+        patch.removed().forEach(dot -> encodeDot(out, dot, actors));
         encode(out, patch.added());
     }
 
     /** Reads a patch. */
     public static MapPatch decodePatch(Input in) throws MalformedException {
-        Actor[] actors = decodeActors(in);
+        long[] actors = decodeActors(in);
         CausalContext baseContext = decodeContext(in, actors);
-        List<Dot> removed = decodeDots(in, actors);
+        List<Dot> removed = List.copyOf(decodeDots(in, actors));
         for (int i = 0; i < removed.size(); i++) {
             if (!baseContext.covers(removed.get(i))
                     || (i > 0 && removed.get(i - 1).compareTo(removed.get(i)) >= 0)) {

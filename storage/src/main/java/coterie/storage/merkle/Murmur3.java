@@ -4,6 +4,7 @@ import coterie.ring.Key;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
+import coterie.storage.version.DotList;
 import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -109,17 +110,13 @@ final class Murmur3 {
         add(isTombstone || revision > 0 ? revision + 1 : 0);
     }
 
-    private void add(List<Dot> dots) {
+    private void add(DotList dots) {
         add(dots.size());
         for (int i = 0; i < dots.size(); i++) {
-            add(dots.get(i));
+            add(dots.incarnation(i));
+            add(dots.firstCounter(i));
+            add(dots.counter(i));
         }
-    }
-
-    private void add(Dot dot) {
-        add(dot.actor().incarnation());
-        add(dot.actor().firstCounter());
-        add(dot.counter());
     }
 
     private void add(String ascii) {

@@ -1,10 +1,8 @@
 package coterie.storage.version;
 
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The set of dots that a client or replica has seen for one key.
@@ -20,12 +18,12 @@ import java.util.List;
 public final class CausalContext {
 
     /** Covers nothing. */
-    public static final CausalContext EMPTY = new CausalContext(List.of(), List.of());
+    public static final CausalContext EMPTY = new CausalContext(DotList.EMPTY, DotList.EMPTY);
 
-    private final List<Dot> vector;
-    private final List<Dot> singleDots;
+    private final DotList vector;
+    private final DotList singleDots;
 
-    private CausalContext(List<Dot> vector, List<Dot> singleDots) {
+    private CausalContext(DotList vector, DotList singleDots) {
         this.vector = vector;
         this.singleDots = singleDots;
     }
@@ -38,97 +36,89 @@ public final class CausalContext {
      * @param singleDots dots that cover only themselves, in any order
      */
     public static CausalContext of(List<Dot> vector, List<Dot> singleDots) {
-        if (vector.isEmpty() && singleDots.isEmpty()) {
-            return EMPTY;
+        return ofSorted(DotList.sorted(vector), DotList.sorted(singleDots));
+    }
+
+    private static CausalContext ofSorted(DotList vector, DotList singleDots) {
+        CausalContext unchanged = ofCanonical(vector, singleDots);
+        if (unchanged != null) {
+            return unchanged;
         }
-        if (isCanonical(vector, singleDots)) {
-            return new CausalContext(List.copyOf(vector), List.copyOf(singleDots));
-        }
-        List<Dot> entries = new ArrayList<>(vector);
-        List<Dot> remainingDots = new ArrayList<>(singleDots.size());
-        for (Dot dot : singleDots) {
-            (dot.isFirstOfActor() ? entries : remainingDots).add(dot);
-        }
-        List<Dot> maxDots = greatestPerActor(entries);
-        remainingDots.removeIf(dot -> covers(maxDots, dot));
-        remainingDots.sort(Comparator.naturalOrder());
+        DotList entries = vector.merge(singleDots.filter(singleDots::isFirstOfActor));
+        DotList greatest = entries.filter(entries::isLastOfActor);
         return new CausalContext(
-                List.copyOf(maxDots),
-                remainingDots.size() < 2
-                        ? List.copyOf(remainingDots)
-                        : remainingDots.stream().distinct().toList());
+                greatest, singleDots.filter(i -> isNeeded(greatest, singleDots, i)));
     }
 
     /**
-     * Whether both parts are sorted and free of redundant dots, as in every stored or transmitted
-     * context.
+     * Returns null unless both parts are sorted and free of redundant dots, as in every stored or
+     * transmitted context.
      */
-    private static boolean isCanonical(List<Dot> vector, List<Dot> singleDots) {
+    public static @Nullable CausalContext ofCanonical(DotList vector, DotList singleDots) {
         for (int i = 1; i < vector.size(); i++) {
-            if (vector.get(i - 1).actor().compareTo(vector.get(i).actor()) >= 0) {
-                return false;
+            if (!vector.isLastOfActor(i - 1) || vector.compare(i - 1, vector, i) > 0) {
+                return null;
             }
         }
         for (int i = 0; i < singleDots.size(); i++) {
-            Dot dot = singleDots.get(i);
-            if (dot.isFirstOfActor()
-                    || (i > 0 && singleDots.get(i - 1).compareTo(dot) >= 0)
-                    || covers(vector, dot)) {
-                return false;
+            if (singleDots.isFirstOfActor(i) || !isNeeded(vector, singleDots, i)) {
+                return null;
             }
         }
-        return true;
+        return vector.isEmpty() && singleDots.isEmpty()
+                ? EMPTY
+                : new CausalContext(vector, singleDots);
     }
 
-    private static List<Dot> greatestPerActor(List<Dot> dots) {
-        Dot[] sorted = dots.toArray(Dot[]::new);
-        Arrays.sort(sorted);
-        List<Dot> maxDots = new ArrayList<>(sorted.length);
-        for (int i = 0; i < sorted.length; i++) {
-            if (i + 1 == sorted.length || !sorted[i + 1].actor().equals(sorted[i].actor())) {
-                maxDots.add(sorted[i]);
-            }
-        }
-        return maxDots;
+    /** Whether a single dot is above both its predecessor and the vector. */
+    private static boolean isNeeded(DotList vector, DotList singleDots, int index) {
+        return (index == 0 || singleDots.compare(index - 1, singleDots, index) < 0)
+                && !vectorCovers(vector, singleDots, index);
     }
 
     /** Whether the dot is in this set. */
     public boolean covers(Dot dot) {
-        return covers(vector, dot) || Collections.binarySearch(singleDots, dot) >= 0;
+        return covers(dot.actor().incarnation(), dot.actor().firstCounter(), dot.counter());
     }
 
-    /**
-     * Whether the sorted vector has an entry for the dot's actor with at least the dot's counter.
-     */
-    private static boolean covers(List<Dot> vector, Dot dot) {
-        int low = 0;
-        int high = vector.size() - 1;
-        while (low <= high) {
-            int middle = (low + high) >>> 1;
-            Dot entry = vector.get(middle);
-            int order = entry.actor().compareTo(dot.actor());
-            if (order == 0) {
-                return entry.counter() >= dot.counter();
-            }
-            low = order < 0 ? middle + 1 : low;
-            high = order < 0 ? high : middle - 1;
+    private boolean covers(DotList dots, int index) {
+        return covers(dots.incarnation(index), dots.firstCounter(index), dots.counter(index));
+    }
+
+    private boolean covers(long incarnation, long firstCounter, long counter) {
+        if (vectorCovers(vector, incarnation, firstCounter, counter)) {
+            return true;
         }
-        return false;
+        int index = singleDots.ceilingIndex(incarnation, firstCounter, counter);
+        return singleDots.hasActor(index, incarnation, firstCounter)
+                && singleDots.counter(index) == counter;
     }
 
     /** Whether every dot of the other set is in this one. */
     public boolean covers(CausalContext other) {
         for (int i = 0; i < other.vector.size(); i++) {
-            if (!covers(vector, other.vector.get(i))) {
+            if (!vectorCovers(vector, other.vector, i)) {
                 return false;
             }
         }
         for (int i = 0; i < other.singleDots.size(); i++) {
-            if (!covers(other.singleDots.get(i))) {
+            if (!covers(other.singleDots, i)) {
                 return false;
             }
         }
         return true;
+    }
+
+    private static boolean vectorCovers(DotList vector, DotList dots, int index) {
+        return vectorCovers(
+                vector, dots.incarnation(index), dots.firstCounter(index), dots.counter(index));
+    }
+
+    /** Whether the vector has an entry for the actor with at least this counter. */
+    private static boolean vectorCovers(
+            DotList vector, long incarnation, long firstCounter, long counter) {
+        return vector.hasActor(
+                vector.ceilingIndex(incarnation, firstCounter, counter), incarnation, firstCounter);
     }
 
     /**
@@ -142,12 +132,12 @@ public final class CausalContext {
         if (other.covers(this)) {
             return other;
         }
-        return of(concat(vector, other.vector), concat(singleDots, other.singleDots));
+        return ofSorted(vector.merge(other.vector), singleDots.merge(other.singleDots));
     }
 
     /** Returns this set plus one dot, without the earlier dots of its actor. */
     public CausalContext withSingleDot(Dot dot) {
-        return covers(dot) ? this : of(vector, concat(singleDots, List.of(dot)));
+        return covers(dot) ? this : ofSorted(vector, singleDots.merge(DotList.of(dot)));
     }
 
     /**
@@ -155,17 +145,14 @@ public final class CausalContext {
      * all of those writes.
      */
     public CausalContext withAllUpTo(Dot dot) {
-        if (covers(vector, dot)) {
-            return this;
+        Actor actor = dot.actor();
+        int index = vector.ceilingIndex(actor.incarnation(), actor.firstCounter(), 0);
+        if (!vector.hasActor(index, actor.incarnation(), actor.firstCounter())) {
+            return ofSorted(vector.merge(DotList.of(dot)), singleDots);
         }
-        for (int i = 0; i < vector.size(); i++) {
-            if (vector.get(i).actor().equals(dot.actor())) {
-                Dot[] advanced = vector.toArray(new Dot[vector.size()]);
-                advanced[i] = dot;
-                return of(List.of(advanced), singleDots);
-            }
-        }
-        return of(vector.isEmpty() ? List.of(dot) : concat(vector, List.of(dot)), singleDots);
+        return vector.counter(index) >= dot.counter()
+                ? this
+                : ofSorted(vector.withCounter(index, dot.counter()), singleDots);
     }
 
     /** Returns this set without the vector entries and single dots that the other set covers. */
@@ -175,8 +162,9 @@ public final class CausalContext {
         }
         // Only a vector entry can cover a vector entry,
         // because a single dot does not cover earlier dots.
-        List<Dot> entries = vector.stream().filter(entry -> !covers(other.vector, entry)).toList();
-        return of(entries, singleDots.stream().filter(dot -> !other.covers(dot)).toList());
+        return ofSorted(
+                vector.filter(i -> !vectorCovers(other.vector, vector, i)),
+                singleDots.filter(i -> !other.covers(singleDots, i)));
     }
 
     /** The vector entries and single dots that are identical in both contexts. */
@@ -188,20 +176,22 @@ public final class CausalContext {
         return sorted.stream().filter(dot -> Collections.binarySearch(others, dot) >= 0).toList();
     }
 
-    private static List<Dot> concat(List<Dot> first, List<Dot> second) {
-        List<Dot> combined = new ArrayList<>(first.size() + second.size());
-        combined.addAll(first);
-        combined.addAll(second);
-        return combined;
+    /** The greatest dot of each actor in either part, sorted. */
+    public DotList greatestDots() {
+        if (singleDots.isEmpty()) {
+            return vector;
+        }
+        DotList all = vector.merge(singleDots);
+        return all.filter(all::isLastOfActor);
     }
 
     /** The version vector: the greatest covered dot of each actor, sorted by actor. */
-    public List<Dot> vector() {
+    public DotList vector() {
         return vector;
     }
 
     /** The dots above the vector, sorted. */
-    public List<Dot> singleDots() {
+    public DotList singleDots() {
         return singleDots;
     }
 
@@ -220,11 +210,11 @@ public final class CausalContext {
                 greatestCounterOf(vector, incarnation), greatestCounterOf(singleDots, incarnation));
     }
 
-    private static long greatestCounterOf(List<Dot> dots, long incarnation) {
+    private static long greatestCounterOf(DotList dots, long incarnation) {
         long greatest = 0;
         for (int i = 0; i < dots.size(); i++) {
-            if (dots.get(i).actor().incarnation() == incarnation) {
-                greatest = Math.max(greatest, dots.get(i).counter());
+            if (dots.incarnation(i) == incarnation) {
+                greatest = Math.max(greatest, dots.counter(i));
             }
         }
         return greatest;
@@ -233,8 +223,8 @@ public final class CausalContext {
     @Override
     public boolean equals(Object other) {
         return other instanceof CausalContext that
-                && vector.equals(that.vector)
-                && singleDots.equals(that.singleDots);
+                && vector.hasSameDots(that.vector)
+                && singleDots.hasSameDots(that.singleDots);
     }
 
     @Override
