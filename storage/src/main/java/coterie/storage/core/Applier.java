@@ -279,7 +279,8 @@ final class Applier {
             ReadView snapshot,
             List<StagedChange> stagedChanges) {
         StoredRecord precedingRecord = null;
-        for (CommitStep step : steps) {
+        for (int i = 0; i < steps.size(); i++) {
+            CommitStep step = steps.get(i);
             if (!step.listener().isCallerWaiting()) {
                 return new UpdateOutcome.Rejected(Cause.EXPIRED);
             }

@@ -143,7 +143,9 @@ public final class LogEntry {
     }
 
     private static void encodeRows(Output out, WriteBatch group, ShardTable table) {
-        group.rows(table).forEach((key, row) -> encodeRow(out, table, key, row.value()));
+        if (!group.rows(table).isEmpty()) {
+            group.rows(table).forEach((key, row) -> encodeRow(out, table, key, row.value()));
+        }
     }
 
     private static void encodeKey(Output out, int table, byte[] key) {

@@ -45,7 +45,7 @@ final class TreeAudit {
 
     void onRecordChanged(WriteBatch.Entry entry) {
         if (position != null
-                && partitionOf(entry.recordKey()) == partition
+                && partitioner.of(entry.key()).value() == partition
                 && Arrays.compareUnsigned(entry.recordKey(), position) < 0) {
             TreeContribution before = entry.before().contribution();
             sum = before == null ? sum : sum.minus(before.digest());

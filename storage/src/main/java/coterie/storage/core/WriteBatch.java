@@ -63,7 +63,7 @@ final class WriteBatch implements Overlay {
      * @param record the new record, or null if it is removed
      * @param before the record's state before this group
      * @param previousDots the sorted dots of the values that the key had before this group, unless
-     *     {@code previous} has them
+     *     {@code previous} has them or the group has replaced them
      * @param previous the large map that the key had before this group, or {@link Siblings#NONE}
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -147,9 +147,9 @@ final class WriteBatch implements Overlay {
             // The group's size accounts only for the new record, so a much larger one is not kept.
             entry = new Entry(key, recordKey, record, before, List.of(), siblings);
         } else {
-            entry =
-                    new Entry(
-                            key, recordKey, record, before, dotsOfValues(siblings), Siblings.NONE);
+            boolean mayBeDelta = record != null && record.siblings().values().size() > 1;
+            List<Dot> previousDots = mayBeDelta ? dotsOfValues(siblings) : List.of();
+            entry = new Entry(key, recordKey, record, before, previousDots, Siblings.NONE);
         }
         records.put(recordKey, entry);
         onRecordChanged.accept(recordKey);

@@ -22,11 +22,13 @@ final class SegmentFile implements Segment {
     private static final int CHUNK_BYTES = 1 << 20;
 
     private final Path file;
+    private final int index;
     private final FileChannel channel;
     private final long bytes;
 
     private SegmentFile(Path file, FileChannel channel, long bytes) {
         this.file = file;
+        this.index = Integer.parseInt(file.getFileName().toString().substring(PREFIX.length()));
         this.channel = channel;
         this.bytes = bytes;
     }
@@ -92,7 +94,7 @@ final class SegmentFile implements Segment {
 
     @Override
     public int index() {
-        return Integer.parseInt(file.getFileName().toString().substring(PREFIX.length()));
+        return index;
     }
 
     private static SegmentFile open(Path file) throws IOException {
