@@ -22,6 +22,8 @@ public record NodeId(String value) implements Comparable<NodeId> {
                             + MAX_LENGTH
                             + " of the characters a-z, 0-9 and -");
         }
+        // A request compares ids dozens of times.
+        value = value.intern();
     }
 
     private static boolean isValid(String value) {
@@ -47,8 +49,9 @@ public record NodeId(String value) implements Comparable<NodeId> {
      * the deep call stacks of a request.
      */
     @Override
+    @SuppressWarnings("ReferenceEquality") // the names are interned
     public boolean equals(Object other) {
-        return other instanceof NodeId that && value.equals(that.value);
+        return other instanceof NodeId that && value == that.value;
     }
 
     @Override

@@ -61,7 +61,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
     /** The nodes for which the comparison waits, even if it has its quorum. */
     private final Set<NodeId> awaited = new TreeSet<>();
 
-    private Round round;
+    private final Round round;
     private int pendingRetries;
 
     /** The rows of a replica's page that have not been compared yet. */
@@ -184,7 +184,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
     }
 
     private void query(NodeId node, boolean withValues) {
-        round = round.withState(Target.primary(node), ReplicaState.PENDING);
+        round.setState(Target.primary(node), ReplicaState.PENDING);
         if (withValues) {
             nodesQueriedForValues.add(node);
         }
@@ -231,7 +231,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
         pages.add(
                 nodesQueriedForValues.contains(from) ? 0 : pages.size(),
                 new PageCursor(from, new ArrayDeque<>(page.rows()), page.hasMore()));
-        round = round.withState(from, ReplicaState.OK);
+        round.setState(from, ReplicaState.OK);
         awaited.remove(from);
         compareIfReady();
     }
@@ -323,7 +323,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
         boolean _ = shard().fetchRingIfNewer(from, rejection);
         if (rejection.reason() == PeerReply.Reason.DATA_LOST) {
             finish(
-                    round.withState(from, ReplicaState.DATA_LOST)
+                    round.withState(Target.primary(from), ReplicaState.DATA_LOST)
                             .quorumNotMet(Failure.Outcome.NOTHING_DONE));
             return;
         }
@@ -344,7 +344,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
 
     @Override
     public void onFailed(NodeId to, ReplicaState state) {
-        round = round.withState(to, state);
+        round.setState(to, state);
         awaited.remove(to);
         compareIfReady();
         if (pendingRetries == 0 && round.progress() == QuorumProgress.IMPOSSIBLE) {
@@ -366,6 +366,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
     @Override
     protected void onDeadline() {
         shard().recordEvent(Event.REQUEST_TIMED_OUT);
-        finish(round.markPendingTimedOut().quorumNotMet(Failure.Outcome.NOTHING_DONE));
+        round.markPendingTimedOut();
+        finish(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
     }
 }

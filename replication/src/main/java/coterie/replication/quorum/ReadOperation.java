@@ -43,7 +43,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     private final ReadPurpose purpose;
     private final ReadPolicy policy;
     private final ReadReplies replies;
-    private Round round;
+    private final Round round;
     private int hedges;
     private boolean hasWaitedForContext;
     private WaitScope waitScope = WaitScope.EXPECTED_QUORUMS;
@@ -124,7 +124,7 @@ final class ReadOperation extends Operation<ReadOutcome>
             shard().recordEvent(Event.READ_WAITED_FOR_CONTEXT);
         }
         tracer().recordRequest(target, "read");
-        round = round.withState(target, ReplicaState.PENDING);
+        round.setState(target, ReplicaState.PENDING);
         if (node.equals(shard().self())) {
             replica.read(readRequest(0, target), this::onLocalReply);
         } else if (!trySend(node, id -> readRequest(id, target), this)) {
@@ -198,7 +198,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     private void recordState(NodeId node, ReplicaState state) {
-        round = round.withState(node, state);
+        round.setState(node, state);
         tracer().recordReply(node, state);
     }
 
@@ -331,7 +331,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     /** Queries other nodes in place of those that have not replied. Late replies still count. */
     private void onSlowReplies() {
         if (stage == Stage.GATHERING) {
-            round = round.markPendingTimedOut();
+            round.markPendingTimedOut();
             pollWhileGathering();
         }
     }
@@ -358,7 +358,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     protected void onDeadline() {
         switch (stage) {
             case GATHERING -> {
-                round = round.markPendingTimedOut();
+                round.markPendingTimedOut();
                 waitOnlyFor(WaitScope.NOTHING);
             }
             case WRITING_BACK -> {}

@@ -52,6 +52,7 @@ record ReadPolicy(
                     hasFoundOnlyLoss(replies) || dependsOnEmptyFallback(round, replies);
             boolean expectsMore =
                     waitScope == WaitScope.EXPECTED_QUORUMS
+                            && !round.uncoveredSets().isEmpty()
                             && (progress != QuorumProgress.IMPOSSIBLE || !purpose.needsQuorum());
             int wanted = lacksContext ? round.quorum().n() : round.quorum().required() + hedges;
             Target target =
@@ -130,7 +131,8 @@ record ReadPolicy(
 
     private static @Nullable Target firstUncontacted(
             Round round, List<NodeId> nodes, Predicate<NodeId> isEligible) {
-        for (NodeId node : nodes) {
+        for (int i = 0; i < nodes.size(); i++) {
+            NodeId node = nodes.get(i);
             if (!round.wasContacted(node) && isEligible.test(node)) {
                 return Target.primary(node);
             }
@@ -184,10 +186,13 @@ record ReadPolicy(
     }
 
     private static boolean dependsOnEmptyFallback(Round round, ReadReplies replies) {
+        if (replies.emptyFallbacks().isEmpty()) {
+            return false;
+        }
         Round without = round;
         for (NodeId fallback : replies.emptyFallbacks()) {
-            without = without.withState(fallback, ReplicaState.FAILED);
+            without = without.withState(round.targetOf(fallback), ReplicaState.FAILED);
         }
-        return !replies.emptyFallbacks().isEmpty() && without.progress() != QuorumProgress.MET;
+        return without.progress() != QuorumProgress.MET;
     }
 }

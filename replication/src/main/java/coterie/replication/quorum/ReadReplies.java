@@ -9,9 +9,7 @@ import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +18,9 @@ final class ReadReplies {
     /** Sending a smaller record costs no more than computing its digest on both nodes. */
     static final int MIN_RECORD_BYTES_FOR_DIGEST = 512;
 
-    private final Map<Target, CausalContext> contexts = LinkedHashMap.newLinkedHashMap(3);
+    private record PrimaryContext(NodeId node, CausalContext context) {}
+
+    private final List<PrimaryContext> contexts = new ArrayList<>(3);
     private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
     private final List<NodeId> primariesWithLoss = new ArrayList<>(0);
     private final boolean keepsOnlyMarkers;
@@ -50,7 +50,9 @@ final class ReadReplies {
         merged = firstRecord == null ? siblings : merged.merge(siblings);
         firstRecord = firstRecord == null ? record : firstRecord;
         replicaCount = Math.max(replicaCount, record.replicaCount());
-        contexts.put(from, record.siblings().context());
+        if (from.isPrimary()) {
+            contexts.add(new PrimaryContext(from.node(), record.siblings().context()));
+        }
         if (from.isPrimary() && reply.isLost()) {
             primariesWithLoss.add(from.node());
         } else if (!from.isPrimary() && record.siblings().context().isEmpty()) {
@@ -82,7 +84,7 @@ final class ReadReplies {
     }
 
     boolean hasReplied(NodeId primary) {
-        return contexts.containsKey(Target.primary(primary));
+        return contexts.stream().anyMatch(reply -> reply.node().equals(primary));
     }
 
     Siblings merged() {
@@ -108,18 +110,20 @@ final class ReadReplies {
     }
 
     private List<NodeId> primaries(Siblings siblings, boolean upToDate) {
-        List<NodeId> nodes = new ArrayList<>(contexts.size());
-        contexts.forEach((from, context) -> {
-            if (from.isPrimary() && context.covers(siblings.context()) == upToDate) {
-                nodes.add(from.node());
+        List<NodeId> nodes = new ArrayList<>(0);
+        for (int i = 0; i < contexts.size(); i++) {
+            if (contexts.get(i).context().covers(siblings.context()) == upToDate) {
+                nodes.add(contexts.get(i).node());
             }
-        });
+        }
         return nodes;
     }
 
     /** Records that the primary has stored the siblings since it replied. */
     void markRepaired(NodeId primary, Siblings siblings) {
-        contexts.computeIfPresent(
-                Target.primary(primary), (_, context) -> context.join(siblings.context()));
+        contexts.replaceAll(reply ->
+                reply.node().equals(primary)
+                        ? new PrimaryContext(primary, reply.context().join(siblings.context()))
+                        : reply);
     }
 }

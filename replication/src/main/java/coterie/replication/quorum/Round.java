@@ -15,13 +15,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable quorum state of one round of a request: the key's replicas in the active rings, and
- * the state of each node that was contacted. All quorum arithmetic is in this class.
+ * The quorum state of one round of a request: the key's replicas in the active rings, and the state
+ * of each node that was contacted. All quorum arithmetic is in this class.
  *
  * <p>A replica set has N <em>positions</em>, one per primary. A position is filled by the primary's
  * response or, in a sloppy quorum, by the response of a fallback that replaces it. Each node fills
@@ -41,8 +42,13 @@ final class Round {
     private final List<ReplicaSet> replicaSets;
     private final List<ReplicaSet> expectedSets;
     private final List<NodeId> primaries;
-    private final List<NodeId> recipients;
-    private final ReplicaReport[] reports;
+    private List<NodeId> recipients;
+
+    /** In the order of their last change. */
+    private ReplicaReport[] reports = {};
+
+    /** Null until it is computed after a change. */
+    private @Nullable QuorumProgress knownProgress;
 
     /**
      * @param replicaSets one set for each ring and each value of N; the request needs a quorum in
@@ -57,23 +63,11 @@ final class Round {
         this.expectedSets = expectedSets;
         this.primaries = union(replicaSets);
         this.recipients = primaries;
-        this.reports = new ReplicaReport[0];
     }
 
-    private Round(Round earlier, List<NodeId> recipients, ReplicaReport[] reports) {
-        this.replicaSets = earlier.replicaSets;
-        this.expectedSets = earlier.expectedSets;
-        this.primaries = earlier.primaries;
-        this.recipients = recipients;
-        this.reports = reports;
-    }
-
-    /** Returns a copy that also tracks those of the replicas that are not its primaries. */
-    Round withRecipients(List<NodeId> replicas) {
-        return new Round(
-                this,
-                Stream.concat(primaries.stream(), replicas.stream()).distinct().toList(),
-                reports);
+    /** Also tracks those of the replicas that are not primaries. */
+    void addRecipients(List<NodeId> replicas) {
+        recipients = Stream.concat(primaries.stream(), replicas.stream()).distinct().toList();
     }
 
     /**
@@ -107,42 +101,49 @@ final class Round {
     }
 
     /**
-     * Returns a copy in which the target's node has this state.
+     * Records the state of the target's node.
      *
      * @param state {@code PENDING} when the request is sent; {@code OK} after a successful
      *     response; {@code TIMEOUT} if the response is overdue but may still arrive; {@code
      *     UNVERIFIED} if the response may lack writes, so that it counts only as a last resort in a
      *     sloppy quorum; otherwise the reason for the failure
      */
-    Round withState(Target target, ReplicaState state) {
-        ReplicaReport[] updated =
-                Arrays.copyOf(reports, reports.length + (wasContacted(target.node()) ? 0 : 1));
+    void setState(Target target, ReplicaState state) {
         int count = 0;
         for (ReplicaReport report : reports) {
             if (!report.replica().node().equals(target.node())) {
-                updated[count++] = report;
+                reports[count++] = report;
             }
         }
-        updated[count] = new ReplicaReport(target, state);
-        return new Round(this, recipients, updated);
+        if (count == reports.length) {
+            reports = Arrays.copyOf(reports, count + 1);
+        }
+        reports[count] = new ReplicaReport(target, state);
+        knownProgress = null;
     }
 
-    /** Returns a copy in which an already contacted node has this state. */
-    Round withState(NodeId node, ReplicaState state) {
-        return withState(targetOf(node), state);
+    /** Records the state of a node that was already contacted. */
+    void setState(NodeId node, ReplicaState state) {
+        setState(targetOf(node), state);
     }
 
-    /**
-     * Returns a copy in which all pending nodes have timed out. Their responses may still arrive.
-     */
-    Round markPendingTimedOut() {
-        ReplicaReport[] updated = reports.clone();
-        for (int i = 0; i < updated.length; i++) {
-            if (updated[i].state() == ReplicaState.PENDING) {
-                updated[i] = new ReplicaReport(updated[i].replica(), ReplicaState.TIMEOUT);
+    /** Returns a copy in which the target's node has this state. */
+    Round withState(Target target, ReplicaState state) {
+        Round copy = new Round(replicaSets, expectedSets);
+        copy.recipients = recipients;
+        copy.reports = reports.clone();
+        copy.setState(target, state);
+        return copy;
+    }
+
+    /** The responses of the pending nodes may still arrive afterwards. */
+    void markPendingTimedOut() {
+        for (int i = 0; i < reports.length; i++) {
+            if (reports[i].state() == ReplicaState.PENDING) {
+                reports[i] = new ReplicaReport(reports[i].replica(), ReplicaState.TIMEOUT);
             }
         }
-        return new Round(this, recipients, updated);
+        knownProgress = null;
     }
 
     /**
@@ -150,6 +151,13 @@ final class Round {
      * no longer reach it, and otherwise {@code PENDING}.
      */
     QuorumProgress progress() {
+        if (knownProgress == null) {
+            knownProgress = computeProgress();
+        }
+        return knownProgress;
+    }
+
+    private QuorumProgress computeProgress() {
         QuorumProgress progress = QuorumProgress.MET;
         for (int i = 0; i < replicaSets.size(); i++) {
             QuorumProgress setProgress = progress(replicaSets.get(i));
@@ -246,7 +254,8 @@ final class Round {
 
     /** Whether no further response can fill a position. */
     boolean isComplete() {
-        for (NodeId recipient : recipients) {
+        for (int i = 0; i < recipients.size(); i++) {
+            NodeId recipient = recipients.get(i);
             ReplicaState state = positionState(recipient);
             if (state == ReplicaState.PENDING || state == ReplicaState.TIMEOUT) {
                 return false;
@@ -258,8 +267,8 @@ final class Round {
     /** Counts the positions of the first replica set that are filled or have a pending request. */
     int receivedOrPendingCount() {
         int count = 0;
-        for (NodeId primary : replicaSets.getFirst().primaries()) {
-            ReplicaReport report = bestReportFor(primary);
+        for (int i = 0; i < quorum().n(); i++) {
+            ReplicaReport report = bestReportFor(primaries.get(i));
             count += report != null && isOkOrPending(report.state()) ? 1 : 0;
         }
         return count;
@@ -274,16 +283,15 @@ final class Round {
      * was contacted for it, or all have timed out or failed.
      */
     List<NodeId> primariesNeedingFallback() {
-        List<NodeId> needingFallback = new ArrayList<>(0);
-        for (NodeId primary : primaries) {
-            ReplicaReport report = bestReportFor(primary);
-            if (report == null
-                    || !(isOkOrPending(report.state())
-                            || report.state() == ReplicaState.UNVERIFIED)) {
-                needingFallback.add(primary);
-            }
-        }
-        return needingFallback;
+        return primaries.stream().filter(this::needsFallback).toList();
+    }
+
+    boolean needsFallback(NodeId node) {
+        ReplicaReport report = bestReportFor(node);
+        return primaries.contains(node)
+                && (report == null
+                        || !(isOkOrPending(report.state())
+                                || report.state() == ReplicaState.UNVERIFIED));
     }
 
     /**
@@ -369,21 +377,22 @@ final class Round {
      */
     List<Target> countedTargets() {
         List<Target> counted = new ArrayList<>(reports.length);
-        List<Target> unverified = new ArrayList<>(0);
-        for (ReplicaReport report : reports) {
-            NodeId primary = report.replica().intendedPrimary();
-            if (primaries.contains(primary) && report.equals(bestReportFor(primary))) {
-                switch (report.state()) {
-                    case OK -> counted.add(report.replica());
-                    case UNVERIFIED -> unverified.add(report.replica());
-                    default -> {}
-                }
-            }
-        }
+        addBestTargets(ReplicaState.OK, counted);
         if (quorum().isSloppy() && counted.size() < quorum().required()) {
-            counted.addAll(unverified);
+            addBestTargets(ReplicaState.UNVERIFIED, counted);
         }
         return Collections.unmodifiableList(counted);
+    }
+
+    private void addBestTargets(ReplicaState state, List<Target> targets) {
+        for (ReplicaReport report : reports) {
+            NodeId primary = report.replica().intendedPrimary();
+            if (report.state() == state
+                    && primaries.contains(primary)
+                    && Objects.equals(report, bestReportFor(primary))) {
+                targets.add(report.replica());
+            }
+        }
     }
 
     /** Builds the receipt that tells the client which replicas responded. */

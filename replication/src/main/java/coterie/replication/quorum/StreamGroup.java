@@ -25,7 +25,7 @@ final class StreamGroup {
     /** The replicas that no stream is using, the best first. */
     final Deque<NodeId> spares;
 
-    private Round round;
+    private final Round round;
 
     StreamGroup(PartitionId partition, ListingPlan plan, List<NodeId> rankedReplicas, Round round) {
         this.partition = partition;
@@ -35,7 +35,7 @@ final class StreamGroup {
     }
 
     void recordState(NodeId node, ReplicaState state) {
-        round = round.withState(Target.primary(node), state);
+        round.setState(Target.primary(node), state);
     }
 
     /** The other replicas cannot make up for a lost range. */

@@ -24,7 +24,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
     private final Siblings merged;
     private final ReadReplies replies;
     private final int replicaCount;
-    private Round round;
+    private final Round round;
     private boolean writesToAll;
 
     /**
@@ -49,7 +49,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
     void start() {
         armDeadline();
         for (NodeId node : replies.upToDatePrimaries(merged)) {
-            round = round.withState(Target.primary(node), ReplicaState.OK);
+            round.setState(Target.primary(node), ReplicaState.OK);
         }
         replies.stalePrimaries(merged).stream()
                 .filter(round.primaries()::contains)
@@ -60,7 +60,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
     private void writeTo(NodeId node) {
         if (!hasEnded()) {
             Target primary = Target.primary(node);
-            round = round.withState(primary, ReplicaState.PENDING);
+            round.setState(primary, ReplicaState.PENDING);
             writesToAll |= !shard().peers().isAvailable(node);
             if (!writesToAll) {
                 schedule(shard().peers().bypassDelayNanos(node), this::hedge);
@@ -96,7 +96,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
         if (state == ReplicaState.OK) {
             replies.markRepaired(node, merged);
         }
-        round = round.withState(node, state);
+        round.setState(node, state);
         advance();
     }
 
@@ -107,7 +107,7 @@ final class WriteBack extends ReplicationOperation<Failure.@Nullable QuorumNotMe
 
     @Override
     protected void onDeadline() {
-        round = round.markPendingTimedOut();
+        round.markPendingTimedOut();
         finishWith(round.progress());
     }
 

@@ -46,7 +46,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
     private final List<NodeId> candidates;
     private final List<NodeId> probed = new ArrayList<>(0);
     private final List<NodeId> late = new ArrayList<>(0);
-    private Round round;
+    private final Round round;
     private Stage stage = Stage.CHOOSING;
     private boolean mayFallBack;
     private boolean hasDeadline;
@@ -183,7 +183,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
         if (!round.wasContacted(peer)) {
             shard().recordEvent(Event.FORWARD_PROBED);
         }
-        round = round.withState(Target.primary(peer), ReplicaState.PENDING);
+        round.setState(Target.primary(peer), ReplicaState.PENDING);
         probed.add(peer);
         peers.probe(
                 peer, shard().rings().partitionOf(request.key()), state -> onProbed(peer, state));
@@ -211,9 +211,9 @@ final class WriteDispatch extends Operation<WriteOutcome>
             stage = Stage.REMOTE_ATTEMPT;
             shard().recordEvent(Event.WRITE_FORWARDED);
             tracer().recordRequest(Target.primary(peer), "coordinate");
-            round = round.withState(Target.primary(peer), ReplicaState.PENDING);
+            round.setState(Target.primary(peer), ReplicaState.PENDING);
         } else {
-            round = round.withState(Target.primary(peer), ReplicaState.UNREACHABLE);
+            round.setState(Target.primary(peer), ReplicaState.UNREACHABLE);
             advance();
         }
     }
@@ -312,7 +312,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
             shard().recordEvent(Event.FORWARD_TRIED_NEXT);
         }
         stage = Stage.CHOOSING;
-        round = round.withState(Target.primary(node), reason);
+        round.setState(Target.primary(node), reason);
         if (reason == ReplicaState.TIMEOUT) {
             patienceNanos = Math.min(2 * patienceNanos, request.timeoutNanos());
             moveToEnd(node);
@@ -353,7 +353,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
     protected void onDeadline() {
         if (stage != Stage.LOCAL_ATTEMPT) {
             shard().recordEvent(Event.REQUEST_TIMED_OUT);
-            round = round.markPendingTimedOut();
+            round.markPendingTimedOut();
             finish(
                     stage == Stage.REMOTE_ATTEMPT
                             ? round.quorumNotMet(Failure.Outcome.UNKNOWN)

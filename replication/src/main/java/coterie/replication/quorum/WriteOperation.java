@@ -268,7 +268,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
 
     private void send(Target target) {
         if (payload != null && !hasEnded()) {
-            round = round.withState(target, ReplicaState.PENDING);
+            round.setState(target, ReplicaState.PENDING);
             boolean isOtherPrimary = target.isPrimary() && !target.node().equals(shard().self());
             ReplicatedRecord record = payload.record().toReplicated();
             switch (payload) {
@@ -286,7 +286,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
      */
     private void onSlowReplies() {
         if (!hasResponded) {
-            round = round.markPendingTimedOut();
+            round.markPendingTimedOut();
             for (NodeId primary : round.primariesNeedingFallback()) {
                 if (!primary.equals(self.intendedPrimary())) {
                     tryFallback(primary);
@@ -372,8 +372,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             shard().peers().recordWriteLatency(shard().environment().nanos() - sentNanos);
         }
         NodeId primary = round.targetOf(node).intendedPrimary();
-        round = round.withState(node, state);
-        if (round.primariesNeedingFallback().contains(primary)
+        round.setState(node, state);
+        if (round.needsFallback(primary)
                 && (hasResponded
                         || (sparesFallbacks() && round.progress() != QuorumProgress.IMPOSSIBLE)
                         || !tryFallback(primary))) {
@@ -455,7 +455,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         if (!hasResponded) {
             shard().recordEvent(Event.REQUEST_TIMED_OUT);
             hasResponded = true;
-            round = round.markPendingTimedOut();
+            round.markPendingTimedOut();
             listener().accept(round.quorumNotMet(Failure.Outcome.UNKNOWN));
         }
         storeHintsAndEnd();

@@ -44,15 +44,13 @@ record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Targ
         Round round = Round.of(shard.placement().writeLists(request.key(), quorum), quorum);
         Topology topology = shard.rings().topology();
         if (topology.hasSeveralRegions()) {
-            round =
-                    round.withRecipients(
-                            topology.writeReplicas(
-                                    shard.rings().partitionOf(request.key()),
-                                    quorum.primaryCount()));
+            round.addRecipients(
+                    topology.writeReplicas(
+                            shard.rings().partitionOf(request.key()), quorum.primaryCount()));
         }
         Target local =
                 round.recipients().contains(self.node()) ? Target.primary(self.node()) : self;
-        round = round.withState(local, ReplicaState.PENDING);
+        round.setState(local, ReplicaState.PENDING);
         // The primaries that are down choose first, because the others may yet respond.
         List<NodeId> replaceable = new ArrayList<>(0);
         int downCount = 0;
@@ -61,17 +59,14 @@ record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Targ
                 continue;
             }
             if (!usesFallbacks || isResponsive(node) || !round.primaries().contains(node)) {
-                round = round.withState(Target.primary(node), ReplicaState.PENDING);
+                round.setState(Target.primary(node), ReplicaState.PENDING);
             } else {
                 replaceable.add(isDown(node) ? downCount++ : replaceable.size(), node);
             }
         }
         for (NodeId primary : replaceable) {
             Target target = nextTargetFor(primary, round);
-            round =
-                    round.withState(
-                            target == null ? Target.primary(primary) : target,
-                            ReplicaState.PENDING);
+            round.setState(target == null ? Target.primary(primary) : target, ReplicaState.PENDING);
         }
         return round;
     }
@@ -92,18 +87,18 @@ record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Targ
 
     /** Returns the failure if the targets that are down make the quorum impossible. */
     @Nullable Failure certainFailure(Round planned) {
-        Round round = planned;
+        Round expected = planned;
         for (Target target : planned.awaitedTargets()) {
             if (isDown(target.node())) {
-                round =
-                        round.withState(
+                expected =
+                        expected.withState(
                                 target,
                                 shard.isReachable(target.node())
                                         ? ReplicaState.FULL
                                         : ReplicaState.UNREACHABLE);
             }
         }
-        return round.progress() == QuorumProgress.IMPOSSIBLE ? round.notApplied() : null;
+        return expected.progress() == QuorumProgress.IMPOSSIBLE ? expected.notApplied() : null;
     }
 
     boolean isResponsive(NodeId node) {

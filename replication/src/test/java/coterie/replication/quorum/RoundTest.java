@@ -87,8 +87,8 @@ class RoundTest {
                         ReplicaState state =
                                 response.isSuccess() ? ReplicaState.OK : ReplicaState.FAILED;
                         successByNode.put(node, response.isSuccess());
-                        singleRing = withPrimaryState(singleRing, node, state);
-                        joint = withPrimaryState(joint, node, state);
+                        singleRing.setState(Target.primary(node), state);
+                        joint.setState(Target.primary(node), state);
                         QuorumProgress first = oracle(scenario.firstSet(), successByNode);
                         assertThat(singleRing.progress()).isEqualTo(first);
                         assertThat(joint.progress())
@@ -167,15 +167,15 @@ class RoundTest {
                         withPrimaryState(sloppy(2), A, ReplicaState.OK), B, ReplicaState.PENDING);
         assertThat(round.receivedOrPendingCount()).isEqualTo(2);
 
-        Round timedOut = round.markPendingTimedOut();
-        assertThat(timedOut.receivedOrPendingCount()).isEqualTo(1);
-        assertThat(timedOut.primariesNeedingFallback()).containsExactly(B, C);
-        assertThat(timedOut.nextFallbackFor(B, _ -> true)).isEqualTo(D_FOR_B);
-        assertThat(timedOut.progress()).isEqualTo(QuorumProgress.PENDING);
+        round.markPendingTimedOut();
+        assertThat(round.receivedOrPendingCount()).isEqualTo(1);
+        assertThat(round.primariesNeedingFallback()).containsExactly(B, C);
+        assertThat(round.nextFallbackFor(B, _ -> true)).isEqualTo(D_FOR_B);
+        assertThat(round.progress()).isEqualTo(QuorumProgress.PENDING);
 
-        assertThat(withPrimaryState(timedOut, B, ReplicaState.OK).progress())
+        assertThat(withPrimaryState(round, B, ReplicaState.OK).progress())
                 .isEqualTo(QuorumProgress.MET);
-        assertThat(timedOut.withState(D_FOR_B, ReplicaState.OK).progress())
+        assertThat(round.withState(D_FOR_B, ReplicaState.OK).progress())
                 .isEqualTo(QuorumProgress.MET);
     }
 
