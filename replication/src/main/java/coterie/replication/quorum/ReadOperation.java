@@ -88,8 +88,8 @@ final class ReadOperation extends Operation<ReadOutcome>
         if (hasEnded()) {
             return;
         }
-        armDeadline();
         scheduleHedge();
+        armDeadline();
         boolean expectsMore = !round.uncoveredSets().isEmpty();
         if (quorum.isSloppy() || expectsMore) {
             schedule(PeerMonitor.fallbackDelayNanos(request.timeoutNanos()), this::onSlowReplies);

@@ -105,7 +105,6 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
      *     dropped the write
      */
     WriteOperation prepare(long patienceNanos, Runnable onWithdrawn) {
-        armDeadline();
         if (patienceNanos > 0) {
             patienceTimer =
                     schedule(
@@ -115,6 +114,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                                 shard().engine().dropAbandonedUpdate(key());
                             });
         }
+        armDeadline();
         return this;
     }
 

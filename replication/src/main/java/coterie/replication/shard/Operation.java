@@ -34,7 +34,7 @@ public abstract class Operation<T> {
     private final Tracer tracer;
     private final Consumer<T> listener;
     private final List<Long> requestIds = new ArrayList<>(2);
-    private final List<Environment.Timer> timers = new ArrayList<>(2);
+    private final OperationTimers timers;
     private long reservedBytes;
     private @Nullable Key sharedMap;
     private int requestGeneration;
@@ -54,6 +54,7 @@ public abstract class Operation<T> {
             Consumer<T> listener) {
         this.listener = listener;
         this.shard = shard;
+        this.timers = new OperationTimers(shard.environment());
         this.tracer = Tracer.of(shard, trace);
         this.deadline = shard.environment().nanos() + timeoutNanos;
     }
@@ -154,8 +155,7 @@ public abstract class Operation<T> {
         if (ended) {
             return () -> {};
         }
-        timers.add(shard.environment().schedule(delayNanos, task));
-        return timers.getLast();
+        return timers.schedule(delayNanos, task);
     }
 
     /** Sends a request. Returns false if the peer is disconnected or the operation has ended. */
@@ -242,10 +242,7 @@ public abstract class Operation<T> {
                 shard.recordMemory().releaseShared(sharedMap);
             }
             abandonRequests();
-            for (int i = 0; i < timers.size(); i++) {
-                timers.get(i).cancel();
-            }
-            timers.clear();
+            timers.cancelAll();
             onEnded();
         }
     }
