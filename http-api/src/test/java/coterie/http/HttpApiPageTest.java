@@ -6,6 +6,7 @@ import coterie.http.admin.BucketRoutes;
 import coterie.http.admin.MemberRoutes;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ProblemCode;
+import coterie.http.edge.RouterBuilder;
 import coterie.http.keys.ContextTokens;
 import coterie.manual.ManualPage;
 import coterie.replication.api.Failure.ReplicaState;
@@ -56,8 +57,7 @@ class HttpApiPageTest {
     private static Set<String> routes() {
         Set<String> routes = new TreeSet<>();
         for (Route route : api.routes()) {
-            Set<HttpMethod> methods = route.methods() == null ? Set.of() : route.methods();
-            for (HttpMethod method : methods) {
+            for (HttpMethod method : RouterBuilder.methodsOf(route)) {
                 routes.add(method + " " + route.getName());
             }
         }

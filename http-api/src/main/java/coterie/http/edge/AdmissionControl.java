@@ -43,7 +43,7 @@ public final class AdmissionControl {
         admit(
                 exchange,
                 timeoutNanos,
-                remainingNanos -> start(exchange, body, () -> onAdmitted.accept(remainingNanos)),
+                remainingNanos -> start(exchange, body, onAdmitted, remainingNanos),
                 () -> {
                     BodyReader.releaseIfAny(body);
                     exchange.sendProblem(Problem.overloaded());
@@ -74,19 +74,20 @@ public final class AdmissionControl {
     }
 
     private static void start(
-            HttpExchange exchange, @Nullable BodyReader body, Runnable onAdmitted) {
+            HttpExchange exchange,
+            @Nullable BodyReader body,
+            LongConsumer onAdmitted,
+            long remainingNanos) {
         if (exchange.isDone()) {
             BodyReader.releaseIfAny(body);
             exchange.abandon();
             return;
         }
-        exchange.runGuarded(() -> {
-            try {
-                onAdmitted.run();
-            } catch (RuntimeException | Error e) {
-                BodyReader.releaseIfAny(body);
-                throw e;
-            }
-        });
+        try {
+            onAdmitted.accept(remainingNanos);
+        } catch (Throwable failure) {
+            BodyReader.releaseIfAny(body);
+            exchange.handleFailure(failure);
+        }
     }
 }

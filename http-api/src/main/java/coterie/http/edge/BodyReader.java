@@ -1,10 +1,12 @@
 package coterie.http.edge;
 
 import coterie.text.Quantities;
+import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.DecoderException;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.internal.buffer.BufferInternal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -22,10 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class BodyReader {
 
     /**
-     * The buffer is preallocated from Content-Length up to this size, and then grows as data
-     * arrives.
+     * Content-Length reserves up to this much of the quota, and the rest is taken as data arrives.
      */
-    private static final int MAX_PREALLOCATED_BYTES = 2 * 1024;
+    private static final int MAX_ADVANCE_BYTES = 2 * 1024;
 
     /**
      * The minimum number of body bytes that must arrive within each {@code
@@ -37,10 +38,11 @@ public final class BodyReader {
 
     private final HttpExchange exchange;
     private final int limitBytes;
-    private final Consumer<byte[]> onBody;
+    private final BiConsumer<byte[], BodyReader> onBody;
 
     private byte[] bytes = EMPTY;
     private int length;
+    private int reservedBytes;
     private long declaredBytes;
     private boolean isDone;
     private @Nullable Future<?> progressTimer;
@@ -49,7 +51,8 @@ public final class BodyReader {
      * @param onBody receives the complete body, which counts against the client's quota until
      *     {@link #release}
      */
-    BodyReader(HttpExchange exchange, int limitBytes, Consumer<byte[]> onBody) {
+    private BodyReader(
+            HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
         this.exchange = exchange;
         this.limitBytes = limitBytes;
         this.onBody = onBody;
@@ -77,25 +80,11 @@ public final class BodyReader {
      */
     public static void readAndRetain(
             HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
-        // The callback needs the reader itself, to release the body's quota.
-        BodyReader[] reader = new BodyReader[1];
+
         // A body that exceeds the entire quota is rejected as too large,
         // because a retry could never succeed.
         long quotaBytes = exchange.sender().quotas().bytesIn().limit();
-        reader[0] =
-                new BodyReader(
-                        exchange,
-                        (int) Math.min(limitBytes, quotaBytes),
-                        body -> {
-                            try {
-                                exchange.requireAccess();
-                                onBody.accept(body, reader[0]);
-                            } catch (RuntimeException | Error e) {
-                                reader[0].release();
-                                throw e;
-                            }
-                        });
-        reader[0].start();
+        new BodyReader(exchange, (int) Math.min(limitBytes, quotaBytes), onBody).start();
     }
 
     public static Problem tooLarge(String subject, int limitBytes) {
@@ -105,7 +94,7 @@ public final class BodyReader {
                 .with("limit", limitBytes);
     }
 
-    void start() {
+    private void start() {
         HttpServerRequest request = exchange.request();
         String contentLength = request.getHeader(HttpHeaders.CONTENT_LENGTH);
         declaredBytes = contentLength == null ? 0 : Long.parseLong(contentLength.strip());
@@ -113,7 +102,7 @@ public final class BodyReader {
             exchange.sendProblem(tooLarge("the body of " + declaredBytes + " bytes", limitBytes));
             return;
         }
-        if (declaredBytes > 0 && !grow((int) Math.min(declaredBytes, MAX_PREALLOCATED_BYTES))) {
+        if (declaredBytes > 0 && !reserve((int) Math.min(declaredBytes, MAX_ADVANCE_BYTES))) {
             return;
         }
         exchange.framing().sendContinue();
@@ -173,26 +162,40 @@ public final class BodyReader {
         }
         // Capping the buffer at the declared length avoids a final copy.
         int maxBytes = total <= declaredBytes ? (int) declaredBytes : limitBytes;
-        if (total > bytes.length && !grow(Math.max(total, Math.min(maxBytes, 2 * bytes.length)))) {
+        if (total > reservedBytes
+                && !reserve(Math.max(total, Math.min(maxBytes, 2 * reservedBytes)))) {
             return;
         }
-        chunk.getBytes(bytes, length);
+        // Vert.x has already copied the chunk, into an array that it does not use again.
+        ByteBuf source = ((BufferInternal) chunk).unwrap();
+        if (length == 0
+                && total == declaredBytes
+                && source.hasArray()
+                && source.array().length == total) {
+            bytes = source.array();
+        } else {
+            bytes = total > bytes.length ? Arrays.copyOf(bytes, reservedBytes) : bytes;
+            chunk.getBytes(bytes, length);
+        }
         length = total;
     }
 
-    private boolean grow(int capacity) {
-        Problem rejection = tryGrow(capacity);
+    private boolean reserve(int capacity) {
+        Problem rejection = tryReserve(capacity);
         if (rejection != null) {
             abort(rejection);
         }
         return rejection == null;
     }
 
-    private @Nullable Problem tryGrow(int capacity) {
+    private @Nullable Problem tryReserve(int capacity) {
         Problem rejection =
-                exchange.sender().quotas().bytesIn().acquireOrGetRejection(capacity - bytes.length);
+                exchange.sender()
+                        .quotas()
+                        .bytesIn()
+                        .acquireOrGetRejection(capacity - reservedBytes);
         if (rejection == null) {
-            bytes = Arrays.copyOf(bytes, capacity);
+            reservedBytes = capacity;
         }
         return rejection;
     }
@@ -207,7 +210,13 @@ public final class BodyReader {
         }
         isDone = true;
         cancelProgressCheck();
-        onBody.accept(length == bytes.length ? bytes : Arrays.copyOf(bytes, length));
+        try {
+            exchange.requireAccess();
+            onBody.accept(length == bytes.length ? bytes : Arrays.copyOf(bytes, length), this);
+        } catch (RuntimeException | Error e) {
+            release();
+            throw e;
+        }
     }
 
     /**
@@ -223,10 +232,11 @@ public final class BodyReader {
                 if (total == limitBytes) {
                     throw new RequestRejectedException(tooLarge("the inflated body", limitBytes));
                 }
-                Problem rejection = tryGrow(Math.min(limitBytes, 2 * bytes.length));
+                Problem rejection = tryReserve(Math.min(limitBytes, 2 * reservedBytes));
                 if (rejection != null) {
                     throw new RequestRejectedException(rejection);
                 }
+                bytes = Arrays.copyOf(bytes, reservedBytes);
                 bytes[total++] = (byte) next;
                 total += in.readNBytes(bytes, total, bytes.length - total);
             }
@@ -254,7 +264,8 @@ public final class BodyReader {
 
     /** Stops counting the body against the client's quota. */
     public void release() {
-        exchange.sender().quotas().bytesIn().release(bytes.length);
+        exchange.sender().quotas().bytesIn().release(reservedBytes);
+        reservedBytes = 0;
         bytes = EMPTY;
     }
 

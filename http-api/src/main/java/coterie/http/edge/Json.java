@@ -1,11 +1,14 @@
 package coterie.http.edge;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
+import com.fasterxml.jackson.core.util.BufferRecycler;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
@@ -76,6 +79,26 @@ public final class Json {
     public static void createSerializers(Class<?>... types) {
         for (Class<?> type : types) {
             var _ = MAPPER.writerFor(type);
+        }
+    }
+
+    /** Writes one document. */
+    public interface DocumentWriter {
+        void writeTo(JsonGenerator json) throws IOException;
+    }
+
+    /** Serializes a document in Jackson's buffers, as {@link #bytes} does. */
+    public static byte[] write(DocumentWriter writer) {
+        BufferRecycler buffers = FACTORY._getBufferRecycler();
+        try (ByteArrayBuilder bytes = new ByteArrayBuilder(buffers)) {
+            try (JsonGenerator json = FACTORY.createGenerator(bytes)) {
+                writer.writeTo(json);
+            }
+            return bytes.getClearAndRelease();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            buffers.releaseToPool();
         }
     }
 

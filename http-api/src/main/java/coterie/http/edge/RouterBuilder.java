@@ -7,9 +7,10 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -29,6 +30,8 @@ public final class RouterBuilder {
      */
     private static final Map<String, String> PLACEHOLDER_PATTERNS =
             Map.of("{bucket}", "[^/]*", "{key}", "(?s:.*)", "{id}", "[^/]+", "{name}", "(?s:.+)");
+
+    private static final String METHODS = "methods";
 
     private final Router router;
     private final RequestTelemetry.Sinks sinks;
@@ -96,22 +99,31 @@ public final class RouterBuilder {
      * @param path as in {@code openapi.json}, with placeholders in braces
      */
     public void at(String path, MethodBinding... bindings) {
-        List<HttpMethod> allowed = new ArrayList<>();
+        Map<HttpMethod, Handler<RoutingContext>> handlers = new LinkedHashMap<>();
         for (MethodBinding binding : bindings) {
-            Route route = route(path);
-            binding.methods().forEach(route::method);
-            route.handler(handler(binding.operation(), binding.endpoint()));
-            allowed.addAll(binding.methods());
+            binding.methods()
+                    .forEach(method ->
+                            handlers.put(method, handler(binding.operation(), binding.endpoint())));
         }
-        String allow = allowed.stream().map(HttpMethod::name).collect(Collectors.joining(", "));
+        String allow =
+                handlers.keySet().stream().map(HttpMethod::name).collect(Collectors.joining(", "));
+        Handler<RoutingContext> notAllowed =
+                handler(
+                        ApiOperation.OTHER,
+                        (exchange, _) ->
+                                exchange.sendProblem(
+                                        Problem.methodNotAllowed(exchange.method().name(), allow)));
+        // With a route for each method, the router would match the pattern once for each.
         route(path)
-                .handler(
-                        handler(
-                                ApiOperation.OTHER,
-                                (exchange, _) ->
-                                        exchange.sendProblem(
-                                                Problem.methodNotAllowed(
-                                                        exchange.method().name(), allow))));
+                .putMetadata(METHODS, handlers.keySet())
+                .handler(routing ->
+                        handlers.getOrDefault(routing.request().method(), notAllowed)
+                                .handle(routing));
+    }
+
+    /** The methods for which a route has an endpoint. */
+    public static Set<HttpMethod> methodsOf(Route route) {
+        return route.getMetadata(METHODS);
     }
 
     private Route route(String path) {

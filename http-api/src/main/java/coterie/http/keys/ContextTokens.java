@@ -9,6 +9,7 @@ import coterie.storage.codec.VersionCodec;
 import coterie.storage.version.CausalContext;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -120,7 +121,8 @@ public final class ContextTokens {
             throw new IllegalArgumentException(
                     "is not base64url; pass the context of a read unchanged", e);
         }
-        if (!ENCODER.encodeToString(bytes).equals(token)) {
+        byte[] tail = Arrays.copyOfRange(bytes, bytes.length / 3 * 3, bytes.length);
+        if (!token.endsWith(ENCODER.encodeToString(tail))) {
             throw new IllegalArgumentException("is not canonical base64url");
         }
         return bytes;

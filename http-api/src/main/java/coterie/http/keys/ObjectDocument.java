@@ -14,9 +14,7 @@ import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
@@ -65,25 +63,17 @@ public final class ObjectDocument {
      * @param siblings the client's view of the stored ones
      */
     static byte[] toJson(Key key, String token, Siblings stored, Siblings siblings) {
-        ByteArrayOutputStream bytes =
-                new ByteArrayOutputStream(
-                        256 * (1 + siblings.values().size())
-                                + (int) (siblings.sizeBytes() / 3 * 4));
-        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+        return Json.write(json -> {
             startKeyObject(key, json);
             json.writeStringField("context", token);
             writeSiblings(stored, siblings, false, json);
             json.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     /** The document of a strong key, with the version of its value. */
     public static byte[] toJson(Key key, String version, Content content) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256 + content.sizeBytes());
-        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+        return Json.write(json -> {
             startKeyObject(key, json);
             json.writeStringField("version", version);
             json.writeArrayFieldStart("siblings");
@@ -93,16 +83,12 @@ public final class ObjectDocument {
             json.writeEndObject();
             json.writeEndArray();
             json.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     /** A snapshot: the keys in this order, each with its version and value if it has one. */
     public static byte[] toJson(List<Key> keys, Map<Key, StrongOutcome.Found> values) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+        return Json.write(json -> {
             json.writeStartObject();
             json.writeArrayFieldStart("keys");
             for (Key key : keys) {
@@ -112,16 +98,12 @@ public final class ObjectDocument {
             }
             json.writeEndArray();
             json.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     /** An event of a change feed, on one line. */
     static byte[] toJson(FeedOutcome.Event event) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
-        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+        return Json.write(json -> {
             startKeyObject(event.key(), json);
             if (event.isDeleted()) {
                 json.writeBooleanField("deleted", true);
@@ -129,18 +111,13 @@ public final class ObjectDocument {
                 writeState(event.key(), event.ordinaryValue(), event.strongValue(), true, json);
             }
             json.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     /** A page of a range read. */
     static byte[] toJson(RangeOutcome.Page page) {
-        long size =
-                page.entries().stream().mapToLong(entry -> 256 + entry.sizeBytes() / 3 * 4).sum();
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream((int) size);
-        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+
+        return Json.write(json -> {
             json.writeStartObject();
             json.writeArrayFieldStart("keys");
             for (RangeOutcome.Entry entry : page.entries()) {
@@ -171,10 +148,7 @@ public final class ObjectDocument {
                 json.writeEndArray();
             }
             json.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     private static void writeState(

@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -59,8 +58,7 @@ class AccessTest {
         String reader = createToken("reader", "read:x", admin);
         String writer = createToken("writer", "write", admin);
         for (Route route : api.routes()) {
-            for (HttpMethod method :
-                    route.methods() == null ? Set.<HttpMethod>of() : route.methods()) {
+            for (HttpMethod method : RouterBuilder.methodsOf(route)) {
                 String path = route.getName().replaceAll("\\{\\w+}", "x");
                 boolean isRead = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
                 boolean isKeyRoute =
