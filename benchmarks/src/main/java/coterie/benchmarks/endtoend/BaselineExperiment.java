@@ -33,21 +33,23 @@ final class BaselineExperiment {
             List<Testbed.Case> currentCases = cases(currentCluster, "");
             List<Testbed.Case> baselineCases = cases(baselineCluster, ", baseline");
             List<VariantSummary> rows = new ArrayList<>();
+            List<String> notes =
+                    new ArrayList<>(List.of("the peak is this build's throughput with 50% reads"));
             for (int i = 0; i < currentCases.size(); i++) {
                 List<Testbed.Case> pair = List.of(currentCases.get(i), baselineCases.get(i));
                 // Warm up again, because each new kind of request triggers JIT recompilation.
                 testbed.warmUp(pair);
-                rows.addAll(testbed.measureInterleaved(pair));
+                List<VariantSummary> measured =
+                        testbed.measureCompiled(pair.getFirst().name(), pair);
+                rows.addAll(measured);
+                notes.add(StoreComparison.pairedRatios(measured.getFirst(), measured.getLast()));
                 if (i == 0) {
                     rows.addAll(measureAtPartialLoad(pair, rows.getFirst().perSecond()));
                 }
             }
 
             return new ExperimentResult(
-                    "baseline",
-                    "This build and the baseline: R=2, W=2, 1 KiB",
-                    List.of("the peak is this build's throughput with 50% reads"),
-                    rows);
+                    "baseline", "This build and the baseline: R=2, W=2, 1 KiB", notes, rows);
         }
     }
 

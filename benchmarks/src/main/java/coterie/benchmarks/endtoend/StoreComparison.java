@@ -248,7 +248,7 @@ final class StoreComparison {
         return new ExperimentResult(name, title, ratios, rows);
     }
 
-    private static String pairedRatios(VariantSummary row, VariantSummary baseline) {
+    static String pairedRatios(VariantSummary row, VariantSummary baseline) {
         return format(
                 "paired rounds, %s ÷ %s: throughput %s, CPU time %s",
                 row.name(),

@@ -123,7 +123,10 @@ class EndToEndCommandTest {
 
         assertThat(status).as(command.err()).isZero();
         assertThat(command.out())
-                .contains("| uncached strong writes | ", "| 10 % of the peak, baseline | ");
+                .contains(
+                        "| uncached strong writes | ",
+                        "| 10 % of the peak, baseline | ",
+                        "paired rounds, writes ÷ writes, baseline");
     }
 
     @Tag("long")
