@@ -137,6 +137,15 @@ public record CoordinatedWrite(
                 clientContext);
     }
 
+    @Override
+    public boolean replaces(Dot dot) {
+        // An oversized write is accepted only if it shrinks the record, so it needs the old size.
+        return value.sizeBytes() <= limits.maxBytes()
+                && (lastWriteWins
+                        || overwrites
+                        || (context != null && context.covers(dot) && !prunedContext.covers(dot)));
+    }
+
     private CausalContext supersededContext(Siblings existing) {
         CausalContext clientContext =
                 context == null ? null : context.without(prunedContext.without(existing.context()));

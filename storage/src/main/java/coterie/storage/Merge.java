@@ -3,7 +3,9 @@ package coterie.storage;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
+import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +48,14 @@ public record Merge(ReplicatedRecord record, boolean coversAllPrimaries) impleme
         }
         return new Change.Store(
                 new StoredRecord(merged, maxReplicaCount, actor, verified), merged.context());
+    }
+
+    @Override
+    public boolean replaces(Dot dot) {
+        List<Sibling> values = record.siblings().values();
+        return values.size() == 1
+                && !values.getFirst().dot().equals(dot)
+                && record.siblings().context().covers(dot);
     }
 
     @Override

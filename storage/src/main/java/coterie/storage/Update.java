@@ -1,5 +1,6 @@
 package coterie.storage;
 
+import coterie.storage.version.Dot;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +45,14 @@ public sealed interface Update
      * @param dotSource the source of new dots
      */
     Change apply(RecordLookup current, DotSource dotSource);
+
+    /**
+     * Whether the update is certain to replace a record's only value if it has this dot, or else to
+     * be rejected. The bytes of such a value are not copied out of the storage.
+     */
+    default boolean replaces(Dot dot) {
+        return false;
+    }
 
     /**
      * For an update of a hint, returns whether the resulting hint counts towards a write's W.

@@ -21,7 +21,7 @@ class CoordinatedWriteTest {
     private final SequentialDotSource dotSource = new SequentialDotSource(16);
     private RecordLookup current = RecordLookup.Missing.MISSING;
 
-    private static final class SequentialDotSource implements DotSource {
+    static final class SequentialDotSource implements DotSource {
         private long last;
         private long incarnation = 1;
 

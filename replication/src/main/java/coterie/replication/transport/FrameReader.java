@@ -18,8 +18,8 @@ final class FrameReader {
     /** The longest frame from a peer that has not passed the handshake yet. */
     static final int HANDSHAKE_LIMIT_BYTES = 4 << 10;
 
-    /** A buffer larger than this is released once it is empty. */
-    private static final int MAX_RETAINED_BYTES = 64 << 10;
+    /** A buffer larger than this is released once it is empty. It holds several socket reads. */
+    private static final int MAX_RETAINED_BYTES = 256 << 10;
 
     /** Receives the frames. */
     interface FrameHandler {

@@ -5,8 +5,10 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.version.Actor;
+import coterie.storage.version.Dot;
 import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +67,16 @@ public final class RecordCodec {
      *     are invalid
      */
     public static StoredRecord decode(ByteBuffer buffer) throws MalformedException {
+        return decode(buffer, _ -> false);
+    }
+
+    /**
+     * Decodes a record for an update. If its only value is {@linkplain
+     * coterie.storage.Update#replaces replaced}, that value is empty in the result, and cannot be
+     * encoded. The checksum still covers it.
+     */
+    public static StoredRecord decode(ByteBuffer buffer, Predicate<Dot> isReplaced)
+            throws MalformedException {
         Input in = new Input(buffer);
         int format = in.u8();
         if (format != FORMAT) {
@@ -80,7 +92,7 @@ public final class RecordCodec {
         int replicaCount = in.u8();
         Actor actor = (flags & HAS_ACTOR) == 0 ? null : decodeActor(in);
         in.skip(in.remaining() - bodyBytes);
-        Siblings siblings = VersionCodec.decodeSiblings(in);
+        Siblings siblings = VersionCodec.decodeSiblings(in, isReplaced);
         if (replicaCount < 1
                 || replicaCount > StoredRecord.MAX_REPLICA_COUNT
                 || in.remaining() > 0) {

@@ -18,6 +18,7 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Encodes and decodes causal contexts, values and siblings, in version 1.
@@ -44,6 +45,9 @@ public final class VersionCodec {
 
     /** Precedes a sibling's tag, which comes before a touch's revision. */
     private static final int TAGGED = 7;
+
+    /** Stands for the bytes of a value that is about to be replaced. */
+    private static final byte[] SKIPPED = {};
 
     private VersionCodec() {}
 
@@ -152,12 +156,17 @@ public final class VersionCodec {
     }
 
     /** Writes a value. */
+    @SuppressWarnings("ReferenceEquality") // a real value may be empty too
     public static void encode(Output out, Value value) {
         out.u8(kindOf(value));
         if (value.hasExpiry()) {
             out.u64(value.expiresAtMillis());
         }
         if (value instanceof Content content) {
+            if (content.stored() == SKIPPED) {
+                throw new IllegalStateException(
+                        "an update has kept a value that it should replace");
+            }
             out.text(content.contentType());
             out.varint(content.stored().length);
             out.bytes(content.stored());
@@ -175,25 +184,43 @@ public final class VersionCodec {
 
     /** Reads a value. Its bytes are a copy. */
     public static Value decodeValue(Input in) throws MalformedException {
-        return decodeValue(in.u8(), in);
+        return decodeValue(in.u8(), in, false);
     }
 
-    private static Value decodeValue(int kind, Input in) throws MalformedException {
+    private static Value decodeValue(int kind, Input in, boolean isReplaced)
+            throws MalformedException {
         return switch (kind) {
             case TOMBSTONE -> Tombstone.TOMBSTONE;
             case EXPIRED -> new Tombstone(decodeExpiry(in));
-            case CONTENT, EXPIRING_CONTENT -> {
-                long expiresAtMillis = kind == CONTENT ? Value.NEVER : decodeExpiry(in);
-                String contentType = in.text();
-                int length = in.count(1);
-                yield length == 0 && contentType.isEmpty()
-                        ? SiblingsDelta.PLACEHOLDER.expiringAt(expiresAtMillis)
-                        : new Content(contentType, in.bytes(length), expiresAtMillis);
-            }
-            case COMPRESSED -> decodeCompressed(in, Value.NEVER);
-            case EXPIRING_COMPRESSED -> decodeCompressed(in, decodeExpiry(in));
+            case CONTENT, EXPIRING_CONTENT, COMPRESSED, EXPIRING_COMPRESSED ->
+                    decodeContent(kind, in, isReplaced);
             default -> throw new MalformedException("value has unknown kind " + kind);
         };
+    }
+
+    private static Content decodeContent(int kind, Input in, boolean isReplaced)
+            throws MalformedException {
+        long expiresAtMillis =
+                kind == CONTENT || kind == COMPRESSED ? Value.NEVER : decodeExpiry(in);
+        String contentType = in.text();
+        int length = in.count(1);
+        boolean isMapEntry = contentType.equals(Content.MAP_ENTRY_TYPE);
+        // The indexes and Merkle trees depend on the bytes of map entries, but not of other values.
+        if (isReplaced && !isMapEntry) {
+            in.skip(length);
+            return new Content(contentType, SKIPPED, expiresAtMillis);
+        }
+        if (kind == CONTENT || kind == EXPIRING_CONTENT) {
+            return length == 0 && contentType.isEmpty()
+                    ? SiblingsDelta.PLACEHOLDER.expiringAt(expiresAtMillis)
+                    : new Content(contentType, in.bytes(length), expiresAtMillis);
+        }
+        if (isMapEntry) {
+            throw new MalformedException("a map entry is compressed");
+        }
+        byte[] block = in.bytes(length);
+        CompressedBlock.verify(block);
+        return new Content(contentType, block, true, expiresAtMillis);
     }
 
     /** Reads the start of a value, and returns how many bytes its compression saves. */
@@ -207,16 +234,6 @@ public final class VersionCodec {
         long blockBytes = in.count(1);
         in.skip(CompressedBlock.LENGTH_OFFSET);
         return Math.max(0, in.u32() - blockBytes);
-    }
-
-    private static Content decodeCompressed(Input in, long expiresAtMillis)
-            throws MalformedException {
-        Content content = new Content(in.text(), in.bytes(in.count(1)), true, expiresAtMillis);
-        if (content.isMapEntry()) {
-            throw new MalformedException("a map entry is compressed");
-        }
-        CompressedBlock.verify(content.stored());
-        return content;
     }
 
     private static long decodeExpiry(Input in) throws MalformedException {
@@ -250,6 +267,10 @@ public final class VersionCodec {
 
     /** Reads siblings with their context. */
     public static Siblings decodeSiblings(Input in) throws MalformedException {
+        return decodeSiblings(in, _ -> false);
+    }
+
+    static Siblings decodeSiblings(Input in, Predicate<Dot> isReplaced) throws MalformedException {
         long[] actors = decodeActors(in);
         CausalContext context = decodeContext(in, actors);
         int count = in.count(MIN_SIBLING_BYTES);
@@ -266,7 +287,7 @@ public final class VersionCodec {
             if (i > 0 && values[i - 1].dot().compareTo(dot) >= 0) {
                 throw new MalformedException("the siblings are not in order");
             }
-            values[i] = decodeSibling(dot, in);
+            values[i] = decodeSibling(dot, in, count == 1 && isReplaced.test(dot));
         }
         try {
             return Siblings.of(context, List.of(values));
@@ -275,7 +296,8 @@ public final class VersionCodec {
         }
     }
 
-    private static Sibling decodeSibling(Dot dot, Input in) throws MalformedException {
+    private static Sibling decodeSibling(Dot dot, Input in, boolean isReplaced)
+            throws MalformedException {
         long writtenAtMillis = in.u64();
         int kind = in.u8();
         Attempt tag = null;
@@ -284,7 +306,7 @@ public final class VersionCodec {
             kind = in.u8();
         }
         if (kind != TOUCHED) {
-            return new Sibling(dot, writtenAtMillis, decodeValue(kind, in), 0, tag);
+            return new Sibling(dot, writtenAtMillis, decodeValue(kind, in, isReplaced), 0, tag);
         }
         long revision = in.varint();
         if (revision < 1) {

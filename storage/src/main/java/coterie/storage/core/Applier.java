@@ -33,6 +33,7 @@ import coterie.storage.table.SideTableSummary;
 import coterie.storage.table.SideTableTransaction;
 import coterie.storage.table.StagedChange;
 import coterie.storage.version.DivergedException;
+import coterie.storage.version.Dot;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -333,7 +335,7 @@ final class Applier {
 
     private StagedChange stageUpdate(Key key, Update update, ReadView snapshot) {
         byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
-        RecordLookup current = readCurrent(recordKey, snapshot);
+        RecordLookup current = readCurrent(recordKey, update::replaces, snapshot);
         Change change = update.apply(current, dotSequence);
         StagedChange staged = stageChange(key, recordKey, current, change, snapshot);
         if (update instanceof MapWrite write) {
@@ -435,10 +437,11 @@ final class Applier {
         }
     }
 
-    private RecordLookup readCurrent(byte[] recordKey, ReadView snapshot) {
+    private RecordLookup readCurrent(
+            byte[] recordKey, Predicate<Dot> isReplaced, ReadView snapshot) {
         RecordLookup unsynced = group.record(recordKey);
-        RecordLookup buffered = unsynced != null ? unsynced : overlays.get(recordKey);
-        return buffered != null ? buffered : snapshot.record(recordKey);
+        RecordLookup buffered = unsynced != null ? unsynced : overlays.get(recordKey, isReplaced);
+        return buffered != null ? buffered : snapshot.record(recordKey, isReplaced);
     }
 
     private void put(

@@ -9,6 +9,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.table.Row;
+import coterie.storage.version.Dot;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -137,15 +138,16 @@ final class Memtable implements Overlay {
     }
 
     @Override
-    public @Nullable RecordLookup record(byte[] recordKey) {
-        return rows(ShardTable.RECORDS).get(recordKey, row -> toLookup(recordKey, row));
+    public @Nullable RecordLookup record(byte[] recordKey, Predicate<Dot> isReplaced) {
+        return rows(ShardTable.RECORDS).get(recordKey, row -> toLookup(recordKey, row, isReplaced));
     }
 
     boolean hasRecord(byte[] recordKey) {
         return rows(ShardTable.RECORDS).find(recordKey) != RowArena.NONE;
     }
 
-    private RecordLookup toLookup(byte[] key, @Nullable ByteBuffer value) {
+    private RecordLookup toLookup(
+            byte[] key, @Nullable ByteBuffer value, Predicate<Dot> isReplaced) {
         StoredRecord record = decodedRecord(ShardTable.RECORDS, key, value);
         if (record != null) {
             return new RecordLookup.Found(record);
@@ -153,7 +155,7 @@ final class Memtable implements Overlay {
         try {
             return value == null
                     ? RecordLookup.Missing.MISSING
-                    : new RecordLookup.Found(RecordCodec.decode(value));
+                    : new RecordLookup.Found(RecordCodec.decode(value, isReplaced));
         } catch (MalformedException e) {
             throw new IllegalStateException(e);
         }

@@ -4,9 +4,11 @@ import coterie.ring.NodeId;
 import coterie.storage.RecordLookup;
 import coterie.storage.ShardTable;
 import coterie.storage.table.Row;
+import coterie.storage.version.Dot;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +25,12 @@ sealed interface Overlay permits WriteBatch, Memtable {
      * Returns the key's record, or null if this layer has no entry and the caller must check the
      * layers below.
      */
-    @Nullable RecordLookup record(byte[] recordKey);
+    default @Nullable RecordLookup record(byte[] recordKey) {
+        return record(recordKey, _ -> false);
+    }
+
+    /** Returns the record for an update; see {@link coterie.storage.Update#replaces}. */
+    @Nullable RecordLookup record(byte[] recordKey, Predicate<Dot> isReplaced);
 
     /**
      * Returns the key's row, or null if this layer has no entry and the caller must check the

@@ -3,9 +3,11 @@ package coterie.storage.core;
 import coterie.storage.RecordLookup;
 import coterie.storage.ShardTable;
 import coterie.storage.table.Row;
+import coterie.storage.version.Dot;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +29,13 @@ record OverlayStack(List<Overlay> layers) {
 
     /** Returns the key's record, or null if no overlay has it and the caller must read LMDB. */
     @Nullable RecordLookup get(byte[] recordKey) {
+        return get(recordKey, _ -> false);
+    }
+
+    @Nullable RecordLookup get(byte[] recordKey, Predicate<Dot> isReplaced) {
         for (int i = 0; i < layers.size(); i++) {
             Overlay layer = layers.get(i);
-            RecordLookup lookup = layer.record(recordKey);
+            RecordLookup lookup = layer.record(recordKey, isReplaced);
             if (lookup != null) {
                 return lookup;
             }

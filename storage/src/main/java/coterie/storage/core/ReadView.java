@@ -7,7 +7,9 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.table.Rows;
+import coterie.storage.version.Dot;
 import java.nio.ByteBuffer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,8 +55,14 @@ final class ReadView implements AutoCloseable, Rows {
     }
 
     RecordLookup record(byte[] recordKey) {
+        return record(recordKey, _ -> false);
+    }
+
+    RecordLookup record(byte[] recordKey, Predicate<Dot> isReplaced) {
         ByteBuffer stored = get(ShardTable.RECORDS, recordKey);
-        return stored == null ? RecordLookup.Missing.MISSING : decode(recordKey, stored);
+        return stored == null
+                ? RecordLookup.Missing.MISSING
+                : decode(recordKey, stored, isReplaced);
     }
 
     /**
@@ -62,8 +70,12 @@ final class ReadView implements AutoCloseable, Rows {
      * view is open.
      */
     RecordLookup decode(byte[] recordKey, ByteBuffer stored) {
+        return decode(recordKey, stored, _ -> false);
+    }
+
+    private RecordLookup decode(byte[] recordKey, ByteBuffer stored, Predicate<Dot> isReplaced) {
         try {
-            return new RecordLookup.Found(RecordCodec.decode(stored));
+            return new RecordLookup.Found(RecordCodec.decode(stored, isReplaced));
         } catch (MalformedException e) {
             reportCorruption(ShardTable.RECORDS, e);
             tables.corruptionReports().report(recordKey);

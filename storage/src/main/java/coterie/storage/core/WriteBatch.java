@@ -24,6 +24,7 @@ import java.util.NavigableMap;
 import java.util.SortedSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -209,7 +210,7 @@ final class WriteBatch implements Overlay {
     }
 
     @Override
-    public @Nullable RecordLookup record(byte[] recordKey) {
+    public @Nullable RecordLookup record(byte[] recordKey, Predicate<Dot> isReplaced) {
         Entry entry = records.get(recordKey);
         if (entry == null) {
             return null;

@@ -2,7 +2,6 @@ package coterie.storage.core;
 
 import coterie.storage.ShardTable;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.StampedLock;
@@ -59,16 +58,8 @@ public final class WriteBuffers {
     }
 
     private void publish() {
-        List<Overlay> layers = new ArrayList<>();
-        layers.add(active);
-        if (frozen != null) {
-            layers.add(frozen);
-        }
-        synced = new OverlayStack(List.copyOf(layers));
-        if (isUnsyncedVisible) {
-            layers.addFirst(unsynced);
-        }
-        visible = new OverlayStack(List.copyOf(layers));
+        synced = new OverlayStack(frozen == null ? List.of(active) : List.of(active, frozen));
+        visible = isUnsyncedVisible ? synced.withTop(unsynced) : synced;
         updateVisibleCount();
     }
 
