@@ -151,6 +151,11 @@ public final class PeerMonitor {
         return hedgeDelayNanos(peer) + BYPASS_MARGIN_NANOS;
     }
 
+    /** How long the peers' disks usually take at most to store a write. */
+    public long writeLatencyNanos() {
+        return writeLatency.p95Nanos();
+    }
+
     /** The bypass delay for a coordinator's storage. It grows if all disks are slow. */
     public long storageBypassDelayNanos() {
         return writeLatency.p95Nanos() + BYPASS_MARGIN_NANOS;

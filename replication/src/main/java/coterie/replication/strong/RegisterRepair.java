@@ -45,7 +45,7 @@ final class RegisterRepair {
      */
     private static final int MAX_ROUNDS = 4;
 
-    /** How long to wait for the remaining replicas' votes after a majority has voted. */
+    /** The shortest wait for the remaining replicas' votes after a majority has voted. */
     private static final long LATE_VOTE_WAIT_NANOS = 50_000_000L;
 
     private final ShardContext shard;
@@ -96,8 +96,37 @@ final class RegisterRepair {
                             newest(replies)
                                     .map(AcceptorReply.CurrentState::ballot)
                                     .orElse(Ballot.NONE);
-                    repairUntilConsistent(key, newest, replies, 0, onDone);
+                    // On slow disks, a missing vote is probably still being synced. A round would
+                    // interrupt the key's proposer, and the two could compete until a client times
+                    // out.
+                    if (lateVoteWaitNanos() > LATE_VOTE_WAIT_NANOS && !haveVoted(replies, newest)) {
+                        recheckLater(key, newest, 0, onDone);
+                    } else {
+                        repairUntilConsistent(key, newest, replies, 0, onDone);
+                    }
                 });
+    }
+
+    private long lateVoteWaitNanos() {
+        return Math.max(LATE_VOTE_WAIT_NANOS, shard.peers().writeLatencyNanos());
+    }
+
+    private static boolean haveVoted(List<AcceptorReply.CurrentState> replies, Ballot newest) {
+        return !replies.isEmpty()
+                && replies.stream()
+                        .allMatch(reply -> reply.voted() && !newest.isAbove(reply.ballot()));
+    }
+
+    private void recheckLater(Key key, Ballot newest, int rounds, Consumer<Outcome> onDone) {
+        Runnable recheck =
+                () ->
+                        readReplicas(
+                                key,
+                                AcceptorRequest.Read.WITHOUT_VALUE,
+                                replies ->
+                                        repairUntilConsistent(
+                                                key, newest, replies, rounds, onDone));
+        shard.environment().schedule(lateVoteWaitNanos(), recheck);
     }
 
     /** A full disk responds, but would reject the vote of every round. */
@@ -112,11 +141,7 @@ final class RegisterRepair {
             List<AcceptorReply.CurrentState> replies,
             int rounds,
             Consumer<Outcome> onDone) {
-        boolean isConsistent =
-                !replies.isEmpty()
-                        && replies.stream()
-                                .allMatch(
-                                        reply -> reply.voted() && !newest.isAbove(reply.ballot()));
+        boolean isConsistent = haveVoted(replies, newest);
         boolean hasCompleteMajority =
                 replies.stream().filter(AcceptorReply.CurrentState::isComplete).count()
                         >= StrongPlacement.acceptorSet(shard, key).majority();
@@ -132,19 +157,11 @@ final class RegisterRepair {
             onDone.accept(Outcome.FAILED);
             return;
         }
-        Runnable recheck =
-                () ->
-                        readReplicas(
-                                key,
-                                AcceptorRequest.Read.WITHOUT_VALUE,
-                                newReplies ->
-                                        repairUntilConsistent(
-                                                key, newest, newReplies, rounds + 1, onDone));
         proposers.propose(
                 key,
                 new RegisterOperation.Rewrite(UnaryOperator.identity()),
                 Proposers.BACKGROUND_TIMEOUT_NANOS,
-                (_, _) -> shard.environment().schedule(LATE_VOTE_WAIT_NANOS, recheck));
+                (_, _) -> recheckLater(key, newest, rounds + 1, onDone));
     }
 
     /**
