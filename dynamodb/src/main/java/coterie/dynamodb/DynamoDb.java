@@ -13,15 +13,16 @@ import coterie.dynamodb.store.Store;
 import coterie.dynamodb.table.NoOpTableOptions;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.replication.Node;
-import coterie.replication.shard.ShardDependencies;
+import coterie.replication.shard.Environment;
+import coterie.storage.Mailbox;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Serves DynamoDB's API on one node. Requests are distributed round-robin over the shards' event
- * loops. Thread-safe.
+ * Serves DynamoDB's API on one node. Requests are distributed round-robin over its event loops.
+ * Thread-safe.
  */
 public final class DynamoDb {
     public static final int MAX_BODY_BYTES = 16 << 20;
@@ -37,20 +38,23 @@ public final class DynamoDb {
     private final NoOpTableOptions noOpOptions;
     private final AtomicInteger requestCounter = new AtomicInteger();
 
+    /** The timers and the task queue of one thread. */
+    public record EventLoop(Environment environment, Mailbox mailbox) {}
+
+    /**
+     * @param loops begin with that of the node's first shard
+     */
     public DynamoDb(
-            Node node,
-            List<ShardDependencies> shards,
-            Offloading offloading,
-            boolean acceptsNoOpOptions) {
+            Node node, List<EventLoop> loops, Offloading offloading, boolean acceptsNoOpOptions) {
         this(
-                shards.stream()
-                        .map(shard ->
+                loops.stream()
+                        .map(loop ->
                                 new Loop(
                                         new LocalNodeServices(node),
-                                        shard.environment(),
-                                        shard.mailbox(),
+                                        loop.environment(),
+                                        loop.mailbox(),
                                         offloading,
-                                        shards.size()))
+                                        loops.size()))
                         .toList(),
                 acceptsNoOpOptions);
     }

@@ -24,6 +24,7 @@ import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.NodePort;
 import coterie.replication.shard.NodeSettings;
+import coterie.replication.shard.PauseDetector;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.shard.RecordMemoryUsage;
 import coterie.replication.shard.Rings;
@@ -38,12 +39,14 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.ring.Topology;
+import coterie.storage.Mailbox;
 import coterie.storage.ShardMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +68,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final List<RecordMemoryUsage> recordMemory;
     private final ShardMap shardMap;
     private final Shards shards;
+    private volatile List<PauseDetector> clientLoopPauses = List.of();
     private final Shard firstShard;
     private final NodeRepair repair;
     private final ClusterClock clock;
@@ -468,7 +472,19 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                 return true;
             }
         }
+        for (int i = 0; i < clientLoopPauses.size(); i++) {
+            if (clientLoopPauses.get(i).mayHaveBacklog(now)) {
+                return true;
+            }
+        }
         return false;
+    }
+
+    /** Makes {@link #mayHaveBacklog} cover an event loop that has clients but no shard. */
+    public void detectPausesOf(Environment environment, Mailbox mailbox) {
+        PauseDetector pauses = new PauseDetector(environment, _ -> {});
+        clientLoopPauses = Stream.concat(clientLoopPauses.stream(), Stream.of(pauses)).toList();
+        mailbox.post(pauses::start);
     }
 
     @Override

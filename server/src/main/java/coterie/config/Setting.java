@@ -84,8 +84,8 @@ public enum Setting {
             "storage.shards",
             Topic.STORAGE,
             Range.numbers(1, ShardMap.MAX_SHARDS),
-            "the number of storage shards, fixed when the data directory is created (default: a"
-                    + " quarter of the cores, from 1 to 16)"),
+            "the number of storage shards, fixed when the data directory is created (default: about"
+                    + " a quarter of the cores, from 1 to 16)"),
     STORAGE_RESERVE(
             "storage.reserve",
             Topic.STORAGE,

@@ -1,15 +1,11 @@
 package coterie.server;
 
-import io.netty.channel.EventLoop;
-import io.netty.util.concurrent.EventExecutor;
-import io.vertx.core.Context;
+import io.netty.util.concurrent.EventExecutorGroup;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.internal.VertxInternal;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -41,18 +37,13 @@ final class EventLoops {
         return Vertx.builder().with(options).withTransport(new AcceptNotifyingTransport()).build();
     }
 
-    /** Creates one context on each event loop. */
-    static List<Context> contexts(Vertx vertx) {
-        VertxInternal internal = (VertxInternal) vertx;
-        List<Context> contexts = new ArrayList<>();
-        for (EventExecutor loop : internal.nettyEventLoopGroup()) {
-            contexts.add(
-                    internal.contextBuilder()
-                            .withEventLoop((EventLoop) loop)
-                            .withClassLoader(Thread.currentThread().getContextClassLoader())
-                            .build());
+    static int count(Vertx vertx) {
+        EventExecutorGroup group = ((VertxInternal) vertx).nettyEventLoopGroup();
+        int count = 0;
+        for (var _ : group) {
+            count++;
         }
-        return contexts;
+        return count;
     }
 
     /**

@@ -3,6 +3,7 @@ package coterie.server;
 import coterie.http.edge.HttpEdge;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.transport.NameLookup;
+import coterie.replication.transport.ShardLoop;
 import coterie.replication.transport.Sockets;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -43,22 +44,24 @@ final class HttpListener {
         this.api = api;
     }
 
-    /** Binds the port on each event loop, and returns the port number. */
-    Future<Integer> listen(HostPort address, List<Context> loops) {
+    /** Binds the port on the first {@code count} event loops, and returns the port number. */
+    Future<Integer> listen(HostPort address, List<ShardLoop> loops, int count) {
         return NameLookup.SYSTEM
-                .resolve(address, loops.getFirst())
-                .compose(resolved -> bind(resolved, loops));
+                .resolve(address, loops.getFirst().context())
+                .compose(resolved -> bind(resolved, loops, count));
     }
 
-    private Future<Integer> bind(HostPort address, List<Context> loops) {
-        Context firstLoop = loops.getFirst();
+    private Future<Integer> bind(HostPort address, List<ShardLoop> loops, int count) {
+        Context firstLoop = loops.getFirst().context();
         Future<Integer> boundPort =
                 listen(address, firstLoop)
                         .onSuccess(port ->
                                 AcceptNotifyingTransport.of(firstLoop.owner())
                                         .setAcceptListener(port, api::onAccepted));
-        for (Context loop : loops.subList(1, loops.size())) {
-            boundPort = boundPort.compose(port -> listen(new HostPort(address.host(), port), loop));
+        for (ShardLoop loop : loops.subList(1, count)) {
+            boundPort =
+                    boundPort.compose(
+                            port -> listen(new HostPort(address.host(), port), loop.context()));
         }
         return boundPort;
     }

@@ -50,8 +50,8 @@ import org.slf4j.LoggerFactory;
  * Assembles, starts and stops one node.
  *
  * <p>Shards are distributed over the event loops. All work of a shard, including its storage
- * callbacks, runs on the shard's loop. HTTP connections are distributed over all loops, including
- * those without a shard.
+ * callbacks, runs on the shard's loop. HTTP connections and DynamoDB requests are distributed over
+ * all loops, including those without a shard.
  */
 public final class Server {
 
@@ -104,7 +104,11 @@ public final class Server {
         this.vertx = vertx;
         this.transport =
                 PeerTransport.create(
-                        vertx, peerSettings, storage.shardCount(), host.onFatalError());
+                        vertx,
+                        peerSettings,
+                        storage.shardCount(),
+                        EventLoops.count(vertx),
+                        host.onFatalError());
         this.stores =
                 new ShardStores(
                         storage,
@@ -137,7 +141,7 @@ public final class Server {
         List<ShardDependencies> shards = createShardDependencies(registry);
         this.node = createNode(shards);
         this.timeline = new Timeline(node, shards, bootstrap.isBootstrapping());
-        this.dynamoDb = createDynamoDb(shards);
+        this.dynamoDb = createDynamoDb();
         this.diskRegistry = metadataService.diskRegistry(settings.strongReplicaCount());
         this.joinHandler = new JoinHandler(clusterId, node, node, metadataService::readSnapshot);
         this.removalWatcher = createRemovalWatcher(shards.getFirst(), storage, bootstrap, host);
@@ -169,9 +173,13 @@ public final class Server {
         security.registerMetrics(registry);
     }
 
-    private DynamoDb createDynamoDb(List<ShardDependencies> shards) {
+    private DynamoDb createDynamoDb() {
         Offloading offloading = new Offloading(EventLoops.serialWorkers(vertx, "dynamodb"));
-        return new DynamoDb(node, shards, offloading, settings.echoesTableOptions());
+        List<DynamoDb.EventLoop> loops =
+                transport.loops().stream()
+                        .map(loop -> new DynamoDb.EventLoop(loop.environment(), loop.mailbox()))
+                        .toList();
+        return new DynamoDb(node, loops, offloading, settings.echoesTableOptions());
     }
 
     private HttpListener createHttpListener(HttpApi.Dependencies dependencies) {
@@ -277,7 +285,7 @@ public final class Server {
         node.loadDiskId(diskRegistry);
 
         LifecycleSteps.await(
-                http.listen(identity.http(), EventLoops.contexts(vertx)),
+                http.listen(identity.http(), transport.loops(), EventLoops.count(vertx)),
                 "cannot listen for clients at " + identity.http());
         if (!isFirstStart) {
             suggestPeerAddresses();
@@ -289,6 +297,9 @@ public final class Server {
                         () -> node.topology().epoch()),
                 "cannot listen for peers at " + identity.peer());
         node.start();
+        transport.loops().stream()
+                .skip(transport.shards().size())
+                .forEach(loop -> node.detectPausesOf(loop.environment(), loop.mailbox()));
         dynamoDb.start();
         metadataService.start();
         removalWatcher.start();

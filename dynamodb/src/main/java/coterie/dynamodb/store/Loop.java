@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A sequence of tasks, with its clock and the memory that its requests have reserved. Tasks run one
- * at a time and in order: on a shard's thread, or on a worker thread during {@link Offloading}.
+ * at a time and in order: on an event loop, or on a worker thread during {@link Offloading}.
  */
 public final class Loop {
     static final long MILLI = 1_000_000;
@@ -29,7 +29,7 @@ public final class Loop {
     private final Offloading offloading;
     private final Executor worker;
 
-    /** Only the shard's thread increments it, so that thread may run a task whenever it is 0. */
+    /** Only the event loop increments it, so that thread may run a task whenever it is 0. */
     private final AtomicInteger workerTasks = new AtomicInteger();
 
     private @Nullable RandomGenerator workerRandom;
@@ -65,7 +65,7 @@ public final class Loop {
         this.reservedBytes = reservedBytes;
     }
 
-    /** Another loop with its own worker, which shares this loop's shard and memory limit. */
+    /** Another loop with its own worker, which shares this loop's thread and memory limit. */
     Loop newSpare() {
         return new Loop(node, environment, mailbox, offloading, maxReservedBytes, reservedBytes);
     }
@@ -105,7 +105,7 @@ public final class Loop {
             try {
                 task.run();
             } catch (RuntimeException | Error failure) {
-                // As fatal as it would have been on the shard's thread.
+                // As fatal as it would have been on the event loop.
                 mailbox.post(() -> {
                     throw failure;
                 });
@@ -115,8 +115,8 @@ public final class Loop {
         });
     }
 
-    /** Timers and the background budget are confined to the shard's thread. */
-    private void runOnShard(Runnable action) {
+    /** Timers and the background budget are confined to the event loop. */
+    private void runOnEventLoop(Runnable action) {
         if (isOnWorker()) {
             mailbox.post(action);
         } else {
@@ -138,11 +138,11 @@ public final class Loop {
     }
 
     void schedule(long nanos, Runnable task) {
-        runOnShard(() -> environment.schedule(nanos, () -> dispatch(task)));
+        runOnEventLoop(() -> environment.schedule(nanos, () -> dispatch(task)));
     }
 
     void scheduleAligned(long periodNanos, Runnable task) {
-        runOnShard(() -> environment.scheduleAligned(periodNanos, () -> dispatch(task)));
+        runOnEventLoop(() -> environment.scheduleAligned(periodNanos, () -> dispatch(task)));
     }
 
     CompletableFuture<Void> delay(long nanos) {

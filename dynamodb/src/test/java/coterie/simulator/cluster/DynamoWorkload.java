@@ -142,7 +142,11 @@ final class DynamoWorkload {
         DynamoDb node =
                 new DynamoDb(
                         process.node(),
-                        process.shardDependencies(),
+                        process.shardDependencies().stream()
+                                .map(shard ->
+                                        new DynamoDb.EventLoop(
+                                                shard.environment(), shard.mailbox()))
+                                .toList(),
                         new Offloading(
                                 () -> process.shardDependencies().getFirst().mailbox()::post),
                         false);

@@ -80,7 +80,6 @@ public final class BodyReader {
      */
     public static void readAndRetain(
             HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
-
         // A body that exceeds the entire quota is rejected as too large,
         // because a retry could never succeed.
         long quotaBytes = exchange.sender().quotas().bytesIn().limit();

@@ -116,7 +116,6 @@ public final class ObjectDocument {
 
     /** A page of a range read. */
     static byte[] toJson(RangeOutcome.Page page) {
-
         return Json.write(json -> {
             json.writeStartObject();
             json.writeArrayFieldStart("keys");

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param bootstrapId the cluster's bootstrap id
  * @param node the sender's name
  * @param loopIndex the index of the sending event loop, from 0
- * @param loopCount the number of the sender's event loops
+ * @param loopCount the number of the sender's shards
  * @param incarnations the incarnation of each storage shard, in shard order
  * @param epoch the sender's ring epoch
  * @param peerAddress its address for peers

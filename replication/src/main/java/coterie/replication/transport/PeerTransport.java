@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,7 @@ public final class PeerTransport {
     private final PeerSettings settings;
     private final TransportCounters counters = new TransportCounters();
     private final Peers peers;
+    private final List<ShardLoop> loops;
     private final List<ShardLoop> shards;
     private final NetClient client;
     private volatile List<PeerServer> servers = List.of();
@@ -53,15 +55,19 @@ public final class PeerTransport {
     private volatile boolean closed;
 
     private PeerTransport(
-            Vertx vertx, PeerSettings settings, int shardCount, Consumer<Throwable> onFatalError) {
+            Vertx vertx,
+            PeerSettings settings,
+            int shardCount,
+            int loopCount,
+            Consumer<Throwable> onFatalError) {
         this.vertx = vertx;
         this.settings = settings;
         this.peers = new Peers(settings, counters);
-        List<ShardLoop> loops = new ArrayList<>();
-        for (int i = 0; i < shardCount; i++) {
-            loops.add(new ShardLoop(vertx, i, peers, onFatalError));
-        }
-        this.shards = List.copyOf(loops);
+        this.loops =
+                IntStream.range(0, Math.max(shardCount, loopCount))
+                        .mapToObj(index -> new ShardLoop(vertx, index, peers, onFatalError))
+                        .toList();
+        this.shards = loops.subList(0, shardCount);
         this.client =
                 vertx.createNetClient(
                         new NetClientOptions()
@@ -84,11 +90,26 @@ public final class PeerTransport {
      */
     public static PeerTransport create(
             Vertx vertx, PeerSettings settings, int shardCount, Consumer<Throwable> onFatalError) {
+        return create(vertx, settings, shardCount, shardCount, onFatalError);
+    }
+
+    /** Also creates loops without a shard or connections, until there are {@code loopCount}. */
+    public static PeerTransport create(
+            Vertx vertx,
+            PeerSettings settings,
+            int shardCount,
+            int loopCount,
+            Consumer<Throwable> onFatalError) {
         if (shardCount < 1 || shardCount > ShardMap.MAX_SHARDS) {
             throw new IllegalArgumentException(
                     shardCount + " shards: 1 to " + ShardMap.MAX_SHARDS + " are allowed");
         }
-        return new PeerTransport(vertx, settings, shardCount, onFatalError);
+        return new PeerTransport(vertx, settings, shardCount, loopCount, onFatalError);
+    }
+
+    /** The loops of the shards, followed by those that only serve clients. */
+    public List<ShardLoop> loops() {
+        return loops;
     }
 
     /** The event loops, indexed by shard. */
@@ -268,7 +289,7 @@ public final class PeerTransport {
         closed = true;
         peers.setListener(null);
         peers.setNonMemberListener(null);
-        shards.forEach(ShardLoop::stop);
+        loops.forEach(ShardLoop::stop);
         return shutDown(PeerServer::abort, ShardLoop::abortConnections);
     }
 }

@@ -24,7 +24,7 @@ import java.util.function.Function;
 
 /**
  * The event loop that runs one shard. It has its own connections to the peers, so the shard sends
- * from its own thread.
+ * from its own thread. A loop beyond the last shard only serves clients.
  *
  * <p>Tasks go directly to Netty's loop, because they need nothing from the Vert.x context. Netty's
  * timers also have nanosecond resolution and are cancelled in logarithmic time, which matters

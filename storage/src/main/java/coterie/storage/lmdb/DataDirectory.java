@@ -79,9 +79,8 @@ public final class DataDirectory implements AutoCloseable {
         this.settings = settings;
         this.random = random;
         this.lockFile = lockFile;
-        // The event loops need more CPU time than the writers, which matters only if there are
-        // about
-        // as many shards as cores.
+        // With about as many shards as cores, only half of the writers run at once, because the
+        // event loops need the other cores.
         int cores = Runtime.getRuntime().availableProcessors();
         this.writerPermits = new Semaphore(Math.max(cores, label.shards().shards() + 1) / 2, true);
     }

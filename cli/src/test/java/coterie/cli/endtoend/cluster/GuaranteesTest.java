@@ -38,7 +38,7 @@ class GuaranteesTest {
 
     /** A partition is in a different shard on each node, and some shards share an event loop. */
     private static final List<Size> SIZES =
-            List.of(new Size(2, 2), new Size(3, 3), new Size(5, 2), new Size(4, 3));
+            List.of(new Size(1, 3), new Size(3, 7), new Size(5, 2), new Size(4, 3));
 
     private static final int NODES = SIZES.size();
     private static final int JOINER = NODES - 1;
