@@ -4,6 +4,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static coterie.conventions.Repository.inModule;
 
@@ -33,6 +34,8 @@ class ModulesTest {
             resideInAPackage("com.github.benmanes.caffeine..");
     private static final DescribedPredicate<JavaClass> VERTX =
             resideInAnyPackage("io.vertx..", "io.netty..");
+    private static final DescribedPredicate<JavaClass> VERTX_INTERNALS =
+            resideInAnyPackage("io.vertx..internal..", "io.vertx..impl..");
 
     private final JavaClasses allClasses = Repository.mainClasses();
 
@@ -235,6 +238,27 @@ class ModulesTest {
                 .should()
                 .dependOnClassesThat(VERTX.or(resideInAPackage("org.slf4j..")))
                 .check(productionClasses);
+    }
+
+    @Test
+    void onlyOneAdapterInEachModuleDependsOnVertxInternals() {
+        noClasses()
+                .that()
+                .haveNameNotMatching(
+                        "coterie\\.(vertx|replication\\.transport|server)\\.VertxInternals(\\$.*)?")
+                .should()
+                .dependOnClassesThat(VERTX_INTERNALS)
+                .check(allClasses);
+    }
+
+    @Test
+    void noSignatureExposesVertxInternals() {
+        noMethods()
+                .should()
+                .haveRawReturnType(VERTX_INTERNALS)
+                .orShould()
+                .haveRawParameterTypes(DescribedPredicate.anyElementThat(VERTX_INTERNALS))
+                .check(allClasses);
     }
 
     @Test

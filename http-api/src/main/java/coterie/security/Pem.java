@@ -2,8 +2,8 @@ package coterie.security;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import coterie.vertx.VertxInternals;
 import io.vertx.core.VertxException;
-import io.vertx.core.net.impl.pkcs1.PrivateKeyParser;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -180,8 +180,8 @@ public final class Pem {
     private static KeySpec spec(MatchResult block) {
         byte[] der = Base64.getMimeDecoder().decode(block.group(2));
         return switch (block.group(1)) {
-            case "RSA PRIVATE KEY" -> PrivateKeyParser.getRSAKeySpec(der);
-            case "EC PRIVATE KEY" -> PrivateKeyParser.getECKeySpec(der);
+            case "RSA PRIVATE KEY" -> VertxInternals.parseRsaKey(der);
+            case "EC PRIVATE KEY" -> VertxInternals.parseEcKey(der);
             default -> new PKCS8EncodedKeySpec(der);
         };
     }

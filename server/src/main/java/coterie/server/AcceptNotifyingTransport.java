@@ -9,8 +9,6 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.vertx.core.Vertx;
-import io.vertx.core.impl.transports.NioTransport;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.TcpConfig;
 import io.vertx.core.transport.Transport;
 import java.net.InetSocketAddress;
@@ -21,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * A Vert.x transport that reports each connection as soon as it is accepted. Vert.x itself reports
  * a connection only after the TLS handshake, which a hostile client never completes.
  */
-final class AcceptNotifyingTransport extends NioTransport implements Transport {
+final class AcceptNotifyingTransport extends VertxInternals.Nio implements Transport {
 
     private static final AttributeKey<Consumer<Channel>> ACCEPT_LISTENER =
             AttributeKey.valueOf("coterie.watcher");
@@ -31,7 +29,7 @@ final class AcceptNotifyingTransport extends NioTransport implements Transport {
 
     /** Returns the transport of a Vert.x instance that {@link EventLoops} created. */
     static AcceptNotifyingTransport of(Vertx vertx) {
-        return (AcceptNotifyingTransport) ((VertxInternal) vertx).transport();
+        return (AcceptNotifyingTransport) VertxInternals.transport(vertx);
     }
 
     /**

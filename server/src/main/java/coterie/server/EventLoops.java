@@ -5,7 +5,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.file.FileSystemOptions;
-import io.vertx.core.internal.VertxInternal;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -38,7 +37,7 @@ final class EventLoops {
     }
 
     static int count(Vertx vertx) {
-        EventExecutorGroup group = ((VertxInternal) vertx).nettyEventLoopGroup();
+        EventExecutorGroup group = VertxInternals.eventLoops(vertx);
         int count = 0;
         for (var _ : group) {
             count++;

@@ -14,7 +14,6 @@ import io.vertx.core.Promise;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.net.ServerSSLOptions;
-import io.vertx.core.net.impl.ConnectionBase;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -124,9 +123,7 @@ final class HttpListener {
     /** Resets all client connections, as a process crash would. */
     void abort() {
         for (HttpConnection connection : connections) {
-            if (connection instanceof ConnectionBase base) {
-                reset(base.channel());
-            }
+            reset(VertxInternals.channel(connection));
         }
     }
 

@@ -126,7 +126,7 @@ public final class MetadataProposer {
             return;
         }
         Runnable retry = () -> awaitMetadata(exchange, condition, remainingNanos, next);
-        exchange.context().setTimer(POLL_INTERVAL.toMillis(), _ -> exchange.runGuarded(retry));
+        exchange.setTimer(POLL_INTERVAL.toMillis(), _ -> exchange.runGuarded(retry));
     }
 
     /** See {@link ClusterChanges#allSupport}. */

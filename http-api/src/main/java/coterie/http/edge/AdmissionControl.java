@@ -57,8 +57,7 @@ public final class AdmissionControl {
     void admit(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
         LoadShedder shedder =
                 shedders.computeIfAbsent(
-                        exchange.context().nettyEventLoop(),
-                        loop -> LoadShedder.of(loop, nanoClock));
+                        exchange.eventLoop(), loop -> LoadShedder.of(loop, nanoClock));
         Runnable shed =
                 () -> {
                     meter.recordShed();

@@ -267,10 +267,10 @@ public final class Authentication {
         long millis = FIRST_DELAY_MILLIS << (count - 1);
         Runnable respond = () -> exchange.sendProblem(problem);
         if (exchange.request().isEnded()) {
-            exchange.context().setTimer(millis, _ -> exchange.runGuarded(respond));
+            exchange.setTimer(millis, _ -> exchange.runGuarded(respond));
         } else {
             exchange.request().pause();
-            exchange.context().setTimer(millis, _ -> exchange.resume(respond));
+            exchange.setTimer(millis, _ -> exchange.resume(respond));
         }
     }
 

@@ -1,12 +1,12 @@
 package coterie.http.edge;
 
+import coterie.vertx.VertxInternals;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
+import io.vertx.core.Context;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.net.impl.ConnectionBase;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,11 +25,11 @@ public final class BodyFraming {
     private static final long MAX_DRAIN_BYTES = 256L << 20;
 
     private final HttpServerRequest request;
-    private final ContextInternal context;
+    private final Context context;
     private boolean continueSent;
     private long drainedBytes;
 
-    BodyFraming(HttpServerRequest request, ContextInternal context) {
+    BodyFraming(HttpServerRequest request, Context context) {
         this.request = request;
         this.context = context;
     }
@@ -131,7 +131,7 @@ public final class BodyFraming {
      */
     private void drain(boolean closeAfterwards) {
         long timer = context.owner().setTimer(MAX_DRAIN_MILLIS, _ -> disconnect());
-        ChannelFuture closed = ((ConnectionBase) request.connection()).channel().closeFuture();
+        ChannelFuture closed = VertxInternals.channel(request.connection()).closeFuture();
         ChannelFutureListener cancelTimer = _ -> context.owner().cancelTimer(timer);
         if (!isMultiplexed()) {
             var _ = closed.addListener(cancelTimer);

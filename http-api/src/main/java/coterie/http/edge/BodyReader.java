@@ -1,12 +1,12 @@
 package coterie.http.edge;
 
 import coterie.text.Quantities;
+import coterie.vertx.VertxInternals;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.DecoderException;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.internal.buffer.BufferInternal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -142,8 +142,7 @@ public final class BodyReader {
                     exchange.framing().disconnect();
                 };
         progressTimer =
-                exchange.context()
-                        .nettyEventLoop()
+                exchange.eventLoop()
                         .schedule(
                                 () -> exchange.runGuarded(checkProgress),
                                 millis,
@@ -166,7 +165,7 @@ public final class BodyReader {
             return;
         }
         // Vert.x has already copied the chunk, into an array that it does not use again.
-        ByteBuf source = ((BufferInternal) chunk).unwrap();
+        ByteBuf source = VertxInternals.unwrap(chunk);
         if (length == 0
                 && total == declaredBytes
                 && source.hasArray()

@@ -1,6 +1,7 @@
 package coterie.http.edge;
 
 import coterie.replication.transport.PeerAuthenticator;
+import coterie.vertx.VertxInternals;
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
@@ -9,7 +10,6 @@ import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.net.impl.ConnectionBase;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -86,7 +86,7 @@ public final class ClientConnection {
      * their memory.
      */
     static ClientConnection forNewRequest(HttpServerRequest request) {
-        ClientConnection client = ((ConnectionBase) request.connection()).channel().attr(KEY).get();
+        ClientConnection client = VertxInternals.channel(request.connection()).attr(KEY).get();
         if (request.version() == HttpVersion.HTTP_2) {
             client.headerLimiter.onHttp2Request(request.headers());
         }

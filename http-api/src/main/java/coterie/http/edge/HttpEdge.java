@@ -3,6 +3,7 @@ package coterie.http.edge;
 import coterie.replication.membership.ClusterView;
 import coterie.telemetry.Meters;
 import coterie.telemetry.Spans;
+import coterie.vertx.VertxInternals;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.RecvByteBufAllocator;
@@ -19,7 +20,6 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.ServerSSLOptions;
-import io.vertx.core.net.impl.ConnectionBase;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -134,7 +134,7 @@ public final class HttpEdge {
                 .requestHandler(this::handle)
                 .invalidRequestHandler(this::handleInvalid)
                 .connectionHandler(connection -> {
-                    Channel channel = ((ConnectionBase) connection).channel();
+                    Channel channel = VertxInternals.channel(connection);
                     channel.config().setRecvByteBufAllocator(READ_ALLOCATOR);
                     onConnection.accept(connection);
                     clientQuotas.connectionOf(channel).onHttpReady();

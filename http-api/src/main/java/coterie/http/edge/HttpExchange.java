@@ -1,9 +1,13 @@
 package coterie.http.edge;
 
 import coterie.replication.membership.metadata.Credential;
+import coterie.vertx.VertxInternals;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
 import io.vertx.core.Completable;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
+import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
@@ -11,9 +15,6 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.buffer.BufferInternal;
-import io.vertx.core.internal.http.HttpServerRequestInternal;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -55,7 +56,7 @@ public final class HttpExchange implements Completable<Void> {
 
     private final HttpServerRequest request;
     private final HttpServerResponse response;
-    private final ContextInternal context;
+    private final Context context;
     private final RequestMeter meter;
     private final RequestTelemetry telemetry;
     private final ClientConnection client;
@@ -74,7 +75,7 @@ public final class HttpExchange implements Completable<Void> {
     HttpExchange(HttpServerRequest request, ApiOperation operation, RequestTelemetry.Sinks sinks) {
         this.request = request;
         this.response = request.response();
-        this.context = ((HttpServerRequestInternal) request).context();
+        this.context = VertxInternals.context(request);
         this.meter = sinks.meter();
         this.client = ClientConnection.forNewRequest(request);
         this.sender = client.senderOf(request);
@@ -99,8 +100,17 @@ public final class HttpExchange implements Completable<Void> {
         return isHead;
     }
 
-    public ContextInternal context() {
+    public Context context() {
         return context;
+    }
+
+    EventLoop eventLoop() {
+        return VertxInternals.eventLoop(context);
+    }
+
+    /** Sets a timer that fires on the request's event loop, and returns its Vert.x id. */
+    public long setTimer(long millis, Handler<Long> handler) {
+        return VertxInternals.setTimer(context, millis, handler);
     }
 
     public ClientConnection client() {
@@ -229,7 +239,7 @@ public final class HttpExchange implements Completable<Void> {
      * so that pending messages to replicas are sent first.
      */
     public void runOnEventLoop(Runnable task) {
-        context.nettyEventLoop().execute(() -> runGuarded(task));
+        eventLoop().execute(() -> runGuarded(task));
     }
 
     /**
@@ -363,12 +373,12 @@ public final class HttpExchange implements Completable<Void> {
     /** Sends a part of the body. */
     Future<Void> send(byte[] part, boolean isLast) {
         if (slicedBody == null && part.length > CHUNK_BYTES) {
-            slicedBody = new SlicedBody(response, context.nettyEventLoop(), CHUNK_BYTES);
+            slicedBody = new SlicedBody(response, eventLoop(), CHUNK_BYTES);
         }
         if (slicedBody != null) {
             return slicedBody.add(part, isLast);
         }
-        Buffer buffer = BufferInternal.buffer(Unpooled.wrappedBuffer(part));
+        Buffer buffer = VertxInternals.wrap(Unpooled.wrappedBuffer(part));
         return isLast ? response.end(buffer) : response.write(buffer);
     }
 

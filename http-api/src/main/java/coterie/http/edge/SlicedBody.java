@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import coterie.vertx.VertxInternals;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -7,7 +8,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.internal.buffer.BufferInternal;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +64,7 @@ final class SlicedBody {
     private void writeChunk(Part part) {
         ByteBuf remaining = part.remaining();
         Buffer chunk =
-                BufferInternal.buffer(
+                VertxInternals.wrap(
                         remaining.readRetainedSlice(
                                 Math.min(chunkBytes, remaining.readableBytes())));
         if (remaining.isReadable()) {

@@ -1,8 +1,9 @@
 package coterie.http.edge;
 
+import coterie.vertx.VertxInternals;
 import io.netty.channel.EventLoop;
+import io.vertx.core.Context;
 import io.vertx.core.WorkerExecutor;
-import io.vertx.core.internal.ContextInternal;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
@@ -35,14 +36,14 @@ final class WorkQueue {
     }
 
     /** Must be called on the context's event loop. */
-    static WorkQueue of(ContextInternal context) {
+    static WorkQueue of(Context context) {
         WorkQueue queue = OF_LOOP.get();
         if (queue == null) {
             WorkerExecutor workers =
                     context.owner()
                             .createSharedWorkerExecutor(
                                     "large-requests", Runtime.getRuntime().availableProcessors());
-            EventLoop loop = context.nettyEventLoop();
+            EventLoop loop = VertxInternals.eventLoop(context);
             // Unlike a plain task, a timer lets the loop poll its sockets between two results.
             queue =
                     new WorkQueue(

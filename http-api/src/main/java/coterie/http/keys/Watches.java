@@ -132,14 +132,13 @@ public record Watches(
             long now = System.nanoTime();
             deadlineNanos = deadlineNanos(now, waitNanos, query.timeoutNanos());
             timer =
-                    exchange.context()
-                            .setTimer(
-                                    Math.ceilDiv(deadlineNanos - now, 1_000_000),
-                                    _ ->
-                                            exchange.runGuarded(() -> {
-                                                hasWaitExpired = true;
-                                                triggerRead();
-                                            }));
+                    exchange.setTimer(
+                            Math.ceilDiv(deadlineNanos - now, 1_000_000),
+                            _ ->
+                                    exchange.runGuarded(() -> {
+                                        hasWaitExpired = true;
+                                        triggerRead();
+                                    }));
             triggerRead();
         }
 

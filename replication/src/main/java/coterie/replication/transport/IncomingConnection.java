@@ -7,7 +7,7 @@ import coterie.replication.transport.message.MessageCodec;
 import coterie.replication.transport.message.PeerReply;
 import coterie.storage.binary.MalformedException;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.core.net.NetSocket;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,7 @@ final class IncomingConnection {
     }
 
     private final ShardLoop loop;
-    private final NetSocketInternal socket;
+    private final NetSocket socket;
     private final TransportContext transport;
     private final NonMemberRequestCounter requests;
     private final FrameReader reader = new FrameReader();
@@ -50,7 +50,7 @@ final class IncomingConnection {
 
     IncomingConnection(
             ShardLoop loop,
-            NetSocketInternal socket,
+            NetSocket socket,
             TransportContext transport,
             NonMemberRequestCounter requests) {
         this.loop = loop;
@@ -78,7 +78,7 @@ final class IncomingConnection {
             markClosed();
             onClosed.accept(this);
         });
-        Sockets.receive(socket, this::onBytes);
+        VertxInternals.receive(socket, this::onBytes);
     }
 
     private void onFailure(Throwable failure) {

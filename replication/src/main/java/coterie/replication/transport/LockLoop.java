@@ -9,7 +9,6 @@ import coterie.replication.strong.lock.LockRequest;
 import coterie.replication.strong.lock.Locks;
 import io.netty.channel.EventLoop;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.security.SecureRandom;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +24,7 @@ public final class LockLoop {
     private final Locks locks;
 
     public LockLoop(Vertx vertx, StrongKeys keys, LongSupplier fencingFloor) {
-        this.loop = ((VertxInternal) vertx).createEventLoopContext().nettyEventLoop();
+        this.loop = VertxInternals.eventLoop(VertxInternals.newContext(vertx));
         this.locks = new Locks(new Port(loop, keys, fencingFloor));
     }
 

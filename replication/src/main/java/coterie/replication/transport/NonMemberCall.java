@@ -7,7 +7,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
 import io.vertx.core.net.NetSocket;
@@ -93,7 +92,7 @@ public final class NonMemberCall {
             throw new IllegalArgumentException("timeout must be at least 1 ms: " + timeout);
         }
         NonMemberCall call = new NonMemberCall(vertx, authenticator, address, timeout);
-        Context context = ((VertxInternal) vertx).createEventLoopContext();
+        Context context = VertxInternals.newContext(vertx);
         Buffer frame = NonMemberFrame.encodeRequest(request);
         context.runOnContext(_ -> call.connect(vertx, frame));
         return call.result.future();

@@ -4,7 +4,7 @@ import coterie.replication.transport.message.Message;
 import coterie.storage.binary.Output;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.ReferenceCountUtil;
-import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.core.net.NetSocket;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.LongSupplier;
@@ -53,7 +53,7 @@ final class Outbox {
     private int frameLimitBytes;
     private boolean flushQueued;
     private boolean hasSentSinceHeartbeat;
-    private @Nullable NetSocketInternal socket;
+    private @Nullable NetSocket socket;
 
     Outbox(
             ShardLoop loop,
@@ -69,7 +69,7 @@ final class Outbox {
     }
 
     /** Starts writing to the socket, beginning with the backlog. */
-    void open(NetSocketInternal newSocket, int peerFrameLimitBytes) {
+    void open(NetSocket newSocket, int peerFrameLimitBytes) {
         socket = newSocket;
         inFlightBytes = 0;
         frameLimitBytes = peerFrameLimitBytes;
@@ -144,11 +144,10 @@ final class Outbox {
         }
     }
 
-    private ByteBuf reserveInBatch(NetSocketInternal activeSocket, int bytes) {
+    private ByteBuf reserveInBatch(NetSocket activeSocket, int bytes) {
         if (batch == null) {
             batch =
-                    activeSocket
-                            .channelHandlerContext()
+                    VertxInternals.channel(activeSocket)
                             .alloc()
                             .directBuffer(Math.max(bytes, INITIAL_BUFFER_BYTES));
         }
@@ -191,7 +190,7 @@ final class Outbox {
 
     /** Writes the batch, followed by the given number of bytes from the backlog. */
     private void writeBatch(int backlogBytes) {
-        NetSocketInternal activeSocket = socket;
+        NetSocket activeSocket = socket;
         if (activeSocket == null) {
             return;
         }
@@ -218,18 +217,17 @@ final class Outbox {
     }
 
     /** Takes the oldest batch, so that the bytes keep their order when the delay changes. */
-    private void writeOldestDelayed(NetSocketInternal activeSocket) {
+    private void writeOldestDelayed(NetSocket activeSocket) {
         if (activeSocket.equals(socket)) {
             write(activeSocket, delayed.remove());
         }
     }
 
-    private void write(NetSocketInternal activeSocket, ByteBuf bytes) {
+    private void write(NetSocket activeSocket, ByteBuf bytes) {
         int length = bytes.readableBytes();
         counters.writes.increment();
         counters.bytesOut.add(length);
-        activeSocket
-                .writeMessage(bytes)
+        VertxInternals.write(activeSocket, bytes)
                 .onComplete(written -> {
                     if (activeSocket.equals(socket)) {
                         inFlightBytes -= length;

@@ -7,7 +7,6 @@ import coterie.replication.transport.message.Message;
 import coterie.storage.binary.MalformedException;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetSocket;
 import java.time.Duration;
@@ -61,7 +60,7 @@ final class OutgoingConnection {
     private final Heartbeat heartbeat;
     private State state = State.IDLE;
     private FrameReader reader = new FrameReader();
-    private @Nullable NetSocketInternal socket;
+    private @Nullable NetSocket socket;
     private @Nullable Timer timer;
     private @Nullable Greeting welcome;
     private HostPort attemptedAddress;
@@ -160,7 +159,7 @@ final class OutgoingConnection {
 
     /** Writes the queued messages, then closes permanently. */
     Future<Void> close() {
-        NetSocketInternal activeSocket = socket;
+        NetSocket activeSocket = socket;
         outbox.writeAll();
         markClosed();
         return activeSocket == null ? Future.succeededFuture() : activeSocket.close();
@@ -168,7 +167,7 @@ final class OutgoingConnection {
 
     /** Closes permanently, and discards undelivered messages. */
     Future<Void> abort() {
-        NetSocketInternal activeSocket = socket;
+        NetSocket activeSocket = socket;
         markClosed();
         if (activeSocket != null) {
             Sockets.reset(activeSocket);
@@ -186,8 +185,7 @@ final class OutgoingConnection {
         socket = null;
     }
 
-    private void startHandshake(NetSocket connected) {
-        NetSocketInternal newSocket = (NetSocketInternal) connected;
+    private void startHandshake(NetSocket newSocket) {
         if (state != State.CONNECTING) {
             var _ = newSocket.close();
             return;
@@ -211,7 +209,7 @@ final class OutgoingConnection {
         var _ = newSocket.write(transport.handshake().hello(loop.index()));
     }
 
-    private void onFailure(NetSocketInternal source, Throwable failure) {
+    private void onFailure(NetSocket source, Throwable failure) {
         String authenticationError = PeerAuthenticator.authenticationError(failure);
         if (authenticationError != null && source.equals(socket)) {
             onAuthenticationFailed(authenticationError);
@@ -224,7 +222,7 @@ final class OutgoingConnection {
         disconnectAndRetry(reason, new Handshake.RejectedByPeer(RejectionReason.UNTRUSTED, reason));
     }
 
-    private void onBytes(NetSocketInternal source, Buffer chunk) {
+    private void onBytes(NetSocket source, Buffer chunk) {
         if (!source.equals(socket)) {
             return;
         }
@@ -242,7 +240,7 @@ final class OutgoingConnection {
      * Handles the reply to the hello. Later frames are ignored: they are heartbeats, or come from a
      * newer protocol version.
      */
-    private boolean onFrame(NetSocketInternal source, byte[] bytes, int offset, int length)
+    private boolean onFrame(NetSocket source, byte[] bytes, int offset, int length)
             throws MalformedException {
         if (state == State.HANDSHAKING && !PeerAuthenticator.matchesNodeId(source, peer.id())) {
             onAuthenticationFailed("its certificate does not name " + peer.id());
@@ -289,7 +287,7 @@ final class OutgoingConnection {
         return loop.index() % greeting.loopCount() != greeting.loopIndex();
     }
 
-    private void redial(NetSocketInternal newSocket) {
+    private void redial(NetSocket newSocket) {
         redialsLeft--;
         cancelTimer();
         socket = null;
@@ -300,7 +298,7 @@ final class OutgoingConnection {
                         loop.environment().random().nextLong(MAX_REDIAL_PAUSE_NANOS), this::dial);
     }
 
-    private void onEstablished(NetSocketInternal newSocket, Greeting greeting) {
+    private void onEstablished(NetSocket newSocket, Greeting greeting) {
         cancelTimer();
         welcome = greeting;
         state = State.READY;
@@ -314,7 +312,7 @@ final class OutgoingConnection {
         greeting.movedPeers().forEach(transport.peers()::suggestAddress);
     }
 
-    private void onClosed(NetSocketInternal source) {
+    private void onClosed(NetSocket source) {
         if (source.equals(socket)) {
             disconnectAndRetry("the connection was closed");
         }
@@ -329,7 +327,7 @@ final class OutgoingConnection {
             return;
         }
         redialsLeft = MAX_REDIALS;
-        NetSocketInternal oldSocket = socket;
+        NetSocket oldSocket = socket;
         boolean wasReady = state == State.READY;
         cancelTimer();
         socket = null;

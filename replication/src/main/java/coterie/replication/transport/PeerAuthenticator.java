@@ -11,7 +11,6 @@ import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
-import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetSocket;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateParsingException;
@@ -254,6 +253,6 @@ public final class PeerAuthenticator {
     }
 
     private static ChannelPipeline pipeline(NetSocket socket) {
-        return ((NetSocketInternal) socket).channelHandlerContext().pipeline();
+        return VertxInternals.channel(socket).pipeline();
     }
 }

@@ -4,7 +4,6 @@ import coterie.replication.membership.metadata.HostPort;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
@@ -48,8 +47,7 @@ final class PeerServer {
     }
 
     private void accept(NetSocket socket) {
-        IncomingConnection connection =
-                new IncomingConnection(loop, (NetSocketInternal) socket, transport, requests);
+        IncomingConnection connection = new IncomingConnection(loop, socket, transport, requests);
         if (closed) {
             connection.close();
             return;

@@ -12,8 +12,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.VertxInternal;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -39,7 +37,7 @@ public final class ShardLoop {
     private static final int MAX_RETAINED_BYTES = 1 << 20;
 
     private final int index;
-    private final ContextInternal context;
+    private final Context context;
     private final EventLoop loop;
     private final Consumer<Throwable> onFatalError;
     private final Map<NodeId, OutgoingConnection> connections = new HashMap<>();
@@ -50,8 +48,8 @@ public final class ShardLoop {
 
     ShardLoop(Vertx vertx, int index, Peers peers, Consumer<Throwable> onFatalError) {
         this.index = index;
-        this.context = ((VertxInternal) vertx).createEventLoopContext();
-        this.loop = context.nettyEventLoop();
+        this.context = VertxInternals.newContext(vertx);
+        this.loop = VertxInternals.eventLoop(context);
         this.onFatalError = onFatalError;
         this.environment = new VertxEnvironment(this, peers);
     }

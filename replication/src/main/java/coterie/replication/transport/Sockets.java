@@ -1,16 +1,12 @@
 package coterie.replication.transport;
 
 import coterie.replication.membership.metadata.HostPort;
-import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
-import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.buffer.BufferInternal;
-import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.SocketAddress;
 import java.net.InetSocketAddress;
-import java.util.function.Consumer;
 
 /** Socket operations that Vert.x does not offer. */
 public final class Sockets {
@@ -32,26 +28,11 @@ public final class Sockets {
     }
 
     /**
-     * Passes each received chunk to the consumer. The chunk is valid only during that call.
-     * Vert.x's own handler would first copy it to the heap.
-     */
-    static void receive(NetSocketInternal socket, Consumer<Buffer> onChunk) {
-        socket.messageHandler(message -> {
-            ByteBuf bytes = (ByteBuf) message;
-            try {
-                onChunk.accept(BufferInternal.buffer(bytes.slice()));
-            } finally {
-                bytes.release();
-            }
-        });
-    }
-
-    /**
      * Closes the socket as a process crash would: unsent data is lost, and the other side sees a
      * reset.
      */
-    static void reset(NetSocketInternal socket) {
-        Channel channel = socket.channelHandlerContext().channel();
+    static void reset(NetSocket socket) {
+        Channel channel = VertxInternals.channel(socket);
         try {
             channel.config().setOption(ChannelOption.SO_LINGER, 0);
         } catch (ChannelException _) {

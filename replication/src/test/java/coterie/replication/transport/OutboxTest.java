@@ -16,7 +16,6 @@ import coterie.ring.Key;
 import coterie.ring.await.Await;
 import coterie.storage.version.Content;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.net.NetSocketInternal;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -95,7 +94,7 @@ class OutboxTest {
                             vertx.createNetClient()
                                     .connect(server.getLocalPort(), "127.0.0.1")
                                     .onSuccess(socket -> {
-                                        outbox.open((NetSocketInternal) socket, PING_BYTES);
+                                        outbox.open(socket, PING_BYTES);
                                         outbox.add(PING);
                                     }));
             try (RawPeer peer = new RawPeer(server.accept())) {

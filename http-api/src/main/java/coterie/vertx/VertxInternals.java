@@ -1,0 +1,62 @@
+package coterie.vertx;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.vertx.core.Context;
+import io.vertx.core.Handler;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.buffer.BufferInternal;
+import io.vertx.core.internal.http.HttpServerRequestInternal;
+import io.vertx.core.net.impl.ConnectionBase;
+import io.vertx.core.net.impl.pkcs1.PrivateKeyParser;
+import java.security.spec.KeySpec;
+
+/**
+ * This module's only use of Vert.x's {@code internal} and {@code impl} packages, which can change
+ * in any Vert.x release.
+ */
+public final class VertxInternals {
+
+    private VertxInternals() {}
+
+    public static Channel channel(HttpConnection connection) {
+        return ((ConnectionBase) connection).channel();
+    }
+
+    public static Context context(HttpServerRequest request) {
+        return ((HttpServerRequestInternal) request).context();
+    }
+
+    public static EventLoop eventLoop(Context context) {
+        return ((ContextInternal) context).nettyEventLoop();
+    }
+
+    /** Sets a timer that fires on the given context, whichever thread calls this. */
+    public static long setTimer(Context context, long millis, Handler<Long> handler) {
+        return ((ContextInternal) context).setTimer(millis, handler);
+    }
+
+    /** Returns a buffer that shares the bytes. */
+    public static Buffer wrap(ByteBuf bytes) {
+        return BufferInternal.buffer(bytes);
+    }
+
+    /** Returns the buffer's bytes without copying them. */
+    public static ByteBuf unwrap(Buffer buffer) {
+        return ((BufferInternal) buffer).unwrap();
+    }
+
+    /** Parses an RSA private key in PKCS #1 format. */
+    public static KeySpec parseRsaKey(byte[] der) {
+        return PrivateKeyParser.getRSAKeySpec(der);
+    }
+
+    /** Parses an elliptic curve private key in SEC 1 format. */
+    public static KeySpec parseEcKey(byte[] der) {
+        return PrivateKeyParser.getECKeySpec(der);
+    }
+}
