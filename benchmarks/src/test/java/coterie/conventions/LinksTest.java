@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,10 +28,17 @@ class LinksTest {
     private static final Pattern DOCS_PATH =
             Pattern.compile("(?<![\\w./-])docs/[\\w./-]*\\w(#[\\w-]+)?");
 
+    /** Where the Debian package puts the manual's directory. */
+    private static final String INSTALLED = "/usr/share/coterie/";
+
     /** Created by {@code bench report}, and not committed. */
     private static final String REPORT_OUTPUT = "docs/benchmarks";
 
     private static final Pattern TEST_NAME = Pattern.compile("`([A-Z]\\w*Test)`");
+
+    /** The directories outside the modules' sources whose files are shipped. */
+    private static final List<String> PACKAGED =
+            List.of("packaging/debian", "packaging/kubernetes", "packaging/monitoring");
 
     private static final List<Page> PAGES = Page.all();
 
@@ -52,12 +60,21 @@ class LinksTest {
         List<Path> files = new ArrayList<>(Repository.sources());
         files.add(Repository.ROOT.resolve("coterie"));
         files.add(Repository.ROOT.resolve("pom.xml"));
+        files.add(Repository.ROOT.resolve("compose.yaml"));
         for (String module : Repository.MODULES) {
             files.add(Repository.ROOT.resolve(module).resolve("pom.xml"));
+            files.addAll(filesIn(module + "/src/main/resources"));
+        }
+        for (String directory : PACKAGED) {
+            assertThat(Repository.ROOT.resolve(directory)).isDirectory();
+            files.addAll(filesIn(directory));
         }
         List<String> broken = new ArrayList<>();
         for (Path file : files) {
-            Matcher mention = DOCS_PATH.matcher(Files.readString(file));
+            Matcher mention =
+                    DOCS_PATH.matcher(
+                            Files.readString(file, StandardCharsets.ISO_8859_1)
+                                    .replace(INSTALLED, ""));
             while (mention.find()) {
                 if (!mention.group().equals(REPORT_OUTPUT)
                         && !targetExists(Repository.ROOT.resolve("README.md"), mention.group())) {
@@ -66,6 +83,18 @@ class LinksTest {
             }
         }
         assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void everyPageAndAnchorThatAReleaseMentionsStillExists() throws IOException {
+        Path list =
+                Repository.ROOT.resolve(
+                        "benchmarks/src/test/resources/coterie/conventions/released-links.txt");
+        assertThat(Files.readAllLines(list))
+                .filteredOn(line -> !line.startsWith("#"))
+                .isNotEmpty()
+                .filteredOn(link -> !targetExists(Repository.ROOT.resolve("README.md"), link))
+                .isEmpty();
     }
 
     @Test
@@ -84,6 +113,16 @@ class LinksTest {
             }
         }
         assertThat(missing).isEmpty();
+    }
+
+    private static List<Path> filesIn(String directory) throws IOException {
+        Path path = Repository.ROOT.resolve(directory);
+        if (!Files.isDirectory(path)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.walk(path)) {
+            return files.filter(Files::isRegularFile).toList();
+        }
     }
 
     private static boolean targetExists(Path from, String link) {
@@ -105,6 +144,7 @@ class LinksTest {
         private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
         private static final Pattern REFERENCE = Pattern.compile("(?m)^\\[[^\\]]*\\]: +(\\S+)$");
         private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
+        private static final Pattern HTML_ANCHOR = Pattern.compile("<a id=\"([^\"]+)\"></a>");
 
         /**
          * Returns all pages that are reachable by links from the top-level pages. It does not list
@@ -145,11 +185,13 @@ class LinksTest {
                     .toList();
         }
 
-        /** Returns the anchors that GitHub generates for the page's headings. */
+        /** Returns the page's HTML anchors, and those that GitHub generates for its headings. */
         Set<String> anchors() {
-            return HEADING.matcher(text)
-                    .results()
-                    .map(heading -> anchor(heading.group(1)))
+            return Stream.concat(
+                            HEADING.matcher(text)
+                                    .results()
+                                    .map(heading -> anchor(heading.group(1))),
+                            HTML_ANCHOR.matcher(text).results().map(anchor -> anchor.group(1)))
                     .collect(Collectors.toSet());
         }
 
