@@ -6,10 +6,14 @@ import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.storage.lmdb.LockedDirectory;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Assertions;
 
 /** Gives tests an upgrade to hold, which a new cluster does not have. */
@@ -18,7 +22,20 @@ public final class FirstReleaseCluster {
     private FirstReleaseCluster() {}
 
     /** Creates the data directories n1, n2, … of an empty cluster at version 0.1. */
-    public static Path create(Path directory, int nodes) throws StartException {
+    public static Path create(Path directory, int nodes) throws StartException, IOException {
+        createWithThisRelease(directory, nodes);
+        for (int node = 1; node <= nodes; node++) {
+            Path label = directory.resolve("n" + node, "coterie.folder");
+            String text = Files.readString(label).replaceAll("(?m)^(takeover|checksum) .*\n", "");
+            CRC32C checksum = new CRC32C();
+            checksum.update(text.getBytes(StandardCharsets.UTF_8));
+            Files.writeString(label, text + "checksum %08x\n".formatted(checksum.getValue()));
+        }
+        return directory;
+    }
+
+    /** Creates the directories that {@code serve --cluster} leaves if it is killed at once. */
+    public static Path createWithThisRelease(Path directory, int nodes) throws StartException {
         List<Integer> ports = NodeUnderTest.freePorts(nodes);
         String members =
                 IntStream.range(0, nodes)

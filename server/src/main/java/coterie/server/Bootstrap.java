@@ -137,8 +137,9 @@ record Bootstrap(
                 StoredLogSummary.of(identity.id(), storedLog.state(), new SecureRandom()).state();
         boolean isNew =
                 metadata != null
-                        && (hasNotFormed(directory, metadata)
-                                || awaitsInitialMember(metadata, runHistory));
+                        && directory.mayTakeOver()
+                        && storedLog.initialMembers().containsKey(identity.id())
+                        && mayBeForming(metadata);
         Bootstrap resumed =
                 new Bootstrap(clusterId, storedLog, partitioner, false, isBootstrapping, isNew);
         if (metadata == null) {
@@ -187,11 +188,12 @@ record Bootstrap(
         return directory.hasLatestFormat() && !metadata.supports(ClusterVersion.LATEST);
     }
 
-    /** Whether the node has run before, but has never met one of the other members. */
-    private static boolean awaitsInitialMember(ClusterMetadata metadata, RunHistory runHistory) {
-        return metadata.id() == null
-                && !runHistory.localRuns().isEmpty()
-                && runHistory.peerRuns().size() < metadata.membership().states().size() - 1;
+    /**
+     * A new cluster passes through the versions up to 0.3, and then goes straight to the latest. If
+     * no older release has created any initial member's directory, such a version is no upgrade.
+     */
+    static boolean mayBeForming(ClusterMetadata metadata) {
+        return !metadata.supports(ClusterVersion.V0_4);
     }
 
     private static boolean hasNeverRun(LockedDirectory directory) throws StartException {

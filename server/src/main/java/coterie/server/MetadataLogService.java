@@ -239,8 +239,8 @@ final class MetadataLogService implements MetadataLogListener {
     @Override
     public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
         List<PeerStatus> peers = transport.peers();
-        // A new cluster has nothing to roll back to. One new member may only have lost its disk.
-        if (peerSettings.isNew() && peers.stream().allMatch(PeerStatus::isNew)) {
+        // A new cluster has nothing to roll back to.
+        if (isNewCluster(peers)) {
             return peers.stream().allMatch(peer -> peer.supportedVersion().isAtLeast(version));
         }
         return !peerSettings.holdsUpgrade()
@@ -248,6 +248,15 @@ final class MetadataLogService implements MetadataLogListener {
                         .allMatch(peer ->
                                 peer.acceptedVersion().isAtLeast(version)
                                         || (deadMembers.contains(peer.id()) && !peer.connected()));
+    }
+
+    /** All initial members must be new, because a single one may only have lost its disk. */
+    private boolean isNewCluster(List<PeerStatus> peers) {
+        long newMembers = 1 + peers.stream().filter(PeerStatus::isNew).count();
+        return peerSettings.isNew()
+                && Bootstrap.mayBeForming(currentMetadata())
+                && (newMembers > peers.size()
+                        || newMembers == peerSettings.initialMembers().size());
     }
 
     /** A disconnected member may have been rolled back since its last handshake. */

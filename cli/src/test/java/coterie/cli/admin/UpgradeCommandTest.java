@@ -65,4 +65,15 @@ class UpgradeCommandTest {
                                     == 0);
         }
     }
+
+    @Test
+    void aNewClusterIsStillNewAfterAnEarlyRestart(@TempDir Path directory) throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(
+                        FirstReleaseCluster.createWithThisRelease(directory, 3),
+                        3,
+                        new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
+            await("it is final", () -> cluster.run(0, "upgrade").out().contains("is final"));
+        }
+    }
 }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BootstrapCommandTest {
 
     @TempDir private Path directory;
-    private final List<Integer> ports = NodeUnderTest.freePorts(2);
+    private final List<Integer> ports = NodeUnderTest.freePorts(3);
     private final String members =
             "--cluster=n0=127.0.0.1:%s,n1=127.0.0.1:%s".formatted(ports.get(0), ports.get(1));
 
@@ -94,5 +94,29 @@ class BootstrapCommandTest {
                 Files.writeString(config(0), "cluster: n0=127.0.0.1:1", StandardOpenOption.APPEND);
         assertThat(bootstrap(withMembers).err()).contains("replace 'cluster'", "0.yaml");
         assertThat(directory.resolve("n0")).doesNotExist();
+    }
+
+    @Test
+    void aNodeThatJoinsEarlyDoesNotHoldTheNewClusterBack() throws IOException {
+        bootstrap(config(0)).assertSuccess();
+        bootstrap(config(1)).assertSuccess();
+        try (NodeUnderTest first = serve(0)) {
+            ApiClient api = new ApiClient(first.nextLine().substring("ready ".length()));
+            try (NodeUnderTest joiner =
+                    NodeUnderTest.start(
+                            directory,
+                            "serve",
+                            "--config=" + config(2),
+                            "--standby",
+                            "--join=127.0.0.1:" + ports.getFirst())) {
+                assertThat(joiner.nextLine()).startsWith("ready ");
+
+                try (NodeUnderTest _ = serve(1)) {
+                    await(
+                            "the cluster has the latest version",
+                            () -> api.getJson("/v1/cluster/upgrade").path("final").asBoolean());
+                }
+            }
+        }
     }
 }
