@@ -1,7 +1,10 @@
 package coterie.cli.setup;
 
 import coterie.config.FileProblem;
+import coterie.storage.lmdb.DurableFile;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
@@ -15,20 +18,40 @@ final class NewFiles {
 
     private NewFiles() {}
 
-    /** Also creates the missing directories. After a failure, it deletes all that it created. */
+    /**
+     * Also creates the missing directories, and syncs everything. After a failure, it deletes all
+     * that it created.
+     */
     static void write(Map<Path, String> files) throws IOException {
         List<Path> created = new ArrayList<>();
-        for (Map.Entry<Path, String> file : files.entrySet()) {
-            try {
-                createParents(file.getKey(), created);
-                created.add(Files.createFile(file.getKey(), mode("rw-------")));
-                Files.writeString(file.getKey(), file.getValue());
-            } catch (IOException e) {
-                for (Path path : created.reversed()) {
-                    var _ = path.toFile().delete();
-                }
-                throw FileProblem.naming(file.getKey(), e);
+        try {
+            for (Map.Entry<Path, String> file : files.entrySet()) {
+                write(file.getKey(), file.getValue(), created);
             }
+            for (Path directory :
+                    created.stream()
+                            .map(path -> path.toAbsolutePath().getParent())
+                            .distinct()
+                            .filter(Files::isReadable)
+                            .toList()) {
+                DurableFile.syncDirectory(directory);
+            }
+        } catch (IOException e) {
+            for (Path path : created.reversed()) {
+                var _ = path.toFile().delete();
+            }
+            throw e;
+        }
+    }
+
+    private static void write(Path file, String text, List<Path> created) throws IOException {
+        createParents(file, created);
+        created.add(Files.createFile(file, mode("rw-------")));
+        try (FileOutputStream out = new FileOutputStream(file.toFile())) {
+            out.write(text.getBytes(StandardCharsets.UTF_8));
+            out.getChannel().force(true);
+        } catch (IOException e) {
+            throw FileProblem.naming(file, e);
         }
     }
 
