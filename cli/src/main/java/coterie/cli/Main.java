@@ -60,9 +60,9 @@ import coterie.config.InvalidSettingException;
 import coterie.config.SettingSources;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
+import coterie.text.InvisibleCharacters;
 import coterie.text.NameSuggester;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -76,6 +76,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -301,25 +302,30 @@ public final class Main implements Runnable {
         }
     }
 
+    /** Errors quote the user's input, whose fault may be invisible. */
+    private static Consumer<String> errorPrinter(CommandLine commandLine) {
+        return message -> commandLine.getErr().println(InvisibleCharacters.reveal(message));
+    }
+
     private static int onUsageError(ParameterException e, String[] args) {
         CommandLine commandLine = e.getCommandLine();
-        PrintWriter err = commandLine.getErr();
+        Consumer<String> err = errorPrinter(commandLine);
         String unknown =
                 e instanceof UnmatchedArgumentException unmatched
                                 && !unmatched.getUnmatched().isEmpty()
                         ? unmatched.getUnmatched().getFirst()
                         : "";
         if (unknown.startsWith("--")) {
-            err.println("coterie: " + unknownOption(commandLine, unknown.split("=", 2)[0]));
+            err.accept("coterie: " + unknownOption(commandLine, unknown.split("=", 2)[0]));
             return USAGE;
         }
         boolean isCommand =
                 !unknown.isEmpty()
                         && !unknown.startsWith("-")
                         && !commandLine.getSubcommands().isEmpty();
-        err.println(
+        err.accept(
                 "coterie: " + (isCommand ? unknownCommand(commandLine, unknown) : e.getMessage()));
-        err.println("Try 'coterie " + path(commandLine) + "--help'.");
+        err.accept("Try 'coterie " + path(commandLine) + "--help'.");
         return USAGE;
     }
 
@@ -353,25 +359,25 @@ public final class Main implements Runnable {
     private static int onFailure(Exception e, CommandLine commandLine, ParseResult parsed)
             throws Exception {
         Logging.flush();
-        PrintWriter err = commandLine.getErr();
+        Consumer<String> err = errorPrinter(commandLine);
         switch (e) {
-            case ProblemException problem -> err.println(problem.getMessage());
+            case ProblemException problem -> err.accept(String.valueOf(problem.getMessage()));
             case UnreachableException unreachable ->
-                    err.println("unreachable: " + unreachable.getMessage());
-            case StartException start -> err.println("coterie: " + start.getMessage());
+                    err.accept("unreachable: " + unreachable.getMessage());
+            case StartException start -> err.accept("coterie: " + start.getMessage());
             case FileSystemException file ->
-                    err.println("coterie: " + file.getFile() + ": " + FileProblem.reason(file));
-            case IOException failure -> err.println("coterie: " + FileProblem.reason(failure));
+                    err.accept("coterie: " + file.getFile() + ": " + FileProblem.reason(file));
+            case IOException failure -> err.accept("coterie: " + FileProblem.reason(failure));
             case UncheckedIOException unchecked -> {
                 IOException cause = Objects.requireNonNull(unchecked.getCause());
-                err.println("coterie: " + FileProblem.reason(cause));
+                err.accept("coterie: " + FileProblem.reason(cause));
             }
             case InvalidPathException name ->
-                    err.println("coterie: '" + name.getInput() + "' is not a valid file name");
+                    err.accept("coterie: '" + name.getInput() + "' is not a valid file name");
             case InvalidSettingException invalid -> {
-                String.valueOf(invalid.getMessage())
+                InvisibleCharacters.reveal(String.valueOf(invalid.getMessage()))
                         .lines()
-                        .forEach(error -> err.println("coterie: " + error));
+                        .forEach(error -> err.accept("coterie: " + error));
                 return USAGE;
             }
             default -> throw e;

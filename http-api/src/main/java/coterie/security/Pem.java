@@ -2,6 +2,7 @@ package coterie.security;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import coterie.text.Encodings;
 import coterie.vertx.VertxInternals;
 import io.vertx.core.VertxException;
 import java.io.ByteArrayInputStream;
@@ -46,7 +47,7 @@ public final class Pem {
 
     /** Reads all certificates in a file, and fails if there are none. */
     public static List<X509Certificate> certificates(Path file) throws IOException {
-        String text = Files.readString(file, ISO_8859_1);
+        String text = read(file);
         List<MatchResult> blocks = BLOCK.matcher(text).results().toList();
         if (text.split("-----BEGIN ", -1).length - 1 > blocks.size()) {
             throw new IOException("it is truncated: a BEGIN line has no END line");
@@ -158,7 +159,7 @@ public final class Pem {
 
     private static PrivateKey key(Path file) throws IOException {
         MatchResult block =
-                BLOCK.matcher(Files.readString(file, ISO_8859_1))
+                BLOCK.matcher(read(file))
                         .results()
                         .filter(candidate -> candidate.group(1).endsWith("PRIVATE KEY"))
                         .findFirst()
@@ -209,5 +210,9 @@ public final class Pem {
                     "its curve is not the certificate's, or not P-256, P-384, P-521, Ed25519 or Ed448",
                     e);
         }
+    }
+
+    private static String read(Path file) throws IOException {
+        return Encodings.decode(Files.readAllBytes(file), ISO_8859_1);
     }
 }

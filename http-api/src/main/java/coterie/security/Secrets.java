@@ -2,6 +2,8 @@ package coterie.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.text.Encodings;
+import coterie.text.InvisibleCharacters;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -21,15 +23,15 @@ public record Secrets(List<String> lines) {
 
     private static final int MAX_BYTES = 4_096;
 
-    /** Ignores empty lines, surrounding whitespace and a byte order mark. */
+    /** Reads UTF-8 or UTF-16. Ignores empty lines, and invisible characters around a line. */
     public static Secrets read(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_BYTES + 1);
             List<String> lines =
-                    new String(bytes, UTF_8)
+                    Encodings.decode(bytes, UTF_8)
                             .replace("\uFEFF", "")
                             .lines()
-                            .map(String::strip)
+                            .map(InvisibleCharacters::strip)
                             .filter(line -> !line.isEmpty())
                             .toList();
             if (bytes.length > MAX_BYTES
@@ -41,7 +43,9 @@ public record Secrets(List<String> lines) {
                                 + MIN_LENGTH
                                 + " or more ASCII characters without spaces, "
                                 + MAX_BYTES
-                                + " bytes at most");
+                                + " bytes at most"
+                                + InvisibleCharacters.describe(", but", String.join("", lines))
+                                        .orElse(""));
             }
             return new Secrets(lines);
         }

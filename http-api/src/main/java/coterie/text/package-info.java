@@ -1,6 +1,6 @@
 /**
- * Parses the sizes and durations that users type in settings, commands and requests, and suggests
- * corrections for misspelt names.
+ * Parses the sizes and durations that users type in settings, commands and requests, detects
+ * encodings and invisible characters, and suggests corrections for misspelt names.
  */
 @NullMarked
 package coterie.text;

@@ -1,5 +1,6 @@
 package coterie.config;
 
+import coterie.text.InvisibleCharacters;
 import coterie.text.NameSuggester;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -86,6 +87,8 @@ public final class SettingSources {
                     for (Setting setting : Setting.values()) {
                         if (setting.environmentVariable().equals(variable)) {
                             rawValues.put(setting, new RawValue(text, variable));
+                            InvisibleCharacters.describe(variable, text.strip())
+                                    .ifPresent(warnings);
                             return;
                         }
                     }

@@ -1,5 +1,6 @@
 package coterie.config;
 
+import coterie.text.InvisibleCharacters;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.Reader;
@@ -89,6 +90,7 @@ final class YamlDocument {
             in.transferTo(text);
             // Concatenated files have byte order marks in the middle.
             String withoutBoms = text.toString().replaceAll("(?m)^\uFEFF", "");
+            warnAboutInvisibleCharacters(file, withoutBoms, warnings);
             return new YamlDocument(file, withoutBoms, warnings).root();
         } catch (IOException e) {
             throw invalid(file + " cannot be read: " + FileProblem.reason(e));
@@ -97,6 +99,18 @@ final class YamlDocument {
             throw invalid(file + ":" + line + " is not YAML: " + problem(e));
         } catch (YAMLException e) {
             throw invalid(file + " is not YAML: " + e.getMessage());
+        }
+    }
+
+    /**
+     * They are not removed, because an existing zone or data directory may have one in its name.
+     */
+    private static void warnAboutInvisibleCharacters(
+            String file, String text, Consumer<String> warnings) {
+        List<String> lines = text.lines().toList();
+        for (int i = 0; i < lines.size(); i++) {
+            String withoutComment = lines.get(i).replaceFirst("(^|[ \t])#.*", "");
+            InvisibleCharacters.describe(file + ":" + (i + 1), withoutComment).ifPresent(warnings);
         }
     }
 

@@ -1,9 +1,11 @@
 package coterie.cli.node;
 
 import coterie.config.Configuration;
+import coterie.config.InvalidSettingException;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.telemetry.Logging;
+import coterie.text.InvisibleCharacters;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +41,13 @@ final class NodeOptions {
         SettingSources sources = new SettingSources();
         String environment = System.getenv("COTERIE_CONFIG");
         if (file != null || environment != null) {
-            sources.file(file != null ? file : Path.of(environment));
+            try {
+                sources.file(file != null ? file : Path.of(environment));
+            } catch (InvalidSettingException e) {
+                // A warning may name the cause.
+                sources.fileWarnings().forEach(this::warn);
+                throw e;
+            }
         }
         List<String> warnings = new ArrayList<>(sources.fileWarnings());
         sources.environment(System.getenv(), warnings::add);
@@ -51,6 +59,8 @@ final class NodeOptions {
                             .matchedOptionValue("--" + setting.key(), null);
             if (value != null) {
                 sources.flag(setting, value.toString());
+                InvisibleCharacters.describe("--" + setting.key(), value.toString().strip())
+                        .ifPresent(warnings::add);
             }
         }
         logsJson =

@@ -1,6 +1,7 @@
 package coterie.cli.records;
 
 import coterie.cli.api.ProblemException;
+import coterie.text.Encodings;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.CharConversionException;
@@ -8,7 +9,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
-import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.nio.charset.CodingErrorAction;
@@ -93,7 +93,7 @@ public final class LookaheadReader {
         }
         this.in = plain;
         this.decoder =
-                charset(signature)
+                Encodings.detect(signature, StandardCharsets.UTF_8)
                         .newDecoder()
                         .onMalformedInput(CodingErrorAction.REPORT)
                         .onUnmappableCharacter(CodingErrorAction.REPORT);
@@ -107,20 +107,6 @@ public final class LookaheadReader {
         byte[] signature = in.readNBytes(4);
         in.reset();
         return signature;
-    }
-
-    /** Detects UTF-16 by its byte order mark, or by the zero byte of an initial ASCII character. */
-    private static Charset charset(byte[] signature) {
-        if (signature.length < 2) {
-            return StandardCharsets.UTF_8;
-        }
-        int first = ((signature[0] & 0xff) << 8) | (signature[1] & 0xff);
-        if (first == 0xfffe || (signature[0] != 0 && signature[1] == 0)) {
-            return StandardCharsets.UTF_16LE;
-        }
-        return first == 0xfeff || (signature[0] == 0 && signature[1] != 0)
-                ? StandardCharsets.UTF_16BE
-                : StandardCharsets.UTF_8;
     }
 
     /** Returns the position of the next byte. */

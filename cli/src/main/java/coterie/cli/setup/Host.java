@@ -3,6 +3,7 @@ package coterie.cli.setup;
 import coterie.config.InvalidSettingException;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.text.InvisibleCharacters;
 import java.net.InetAddress;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -25,14 +26,18 @@ record Host(NodeId id, String name, String zone) {
         if (!parts.matches()) {
             throw new InvalidSettingException("'" + argument + "' is not one ID=HOST[/ZONE]");
         }
-        String zone = parts.group(3) == null ? "default" : parts.group(3).strip();
+        String zone =
+                parts.group(3) == null ? "default" : InvisibleCharacters.strip(parts.group(3));
         if (!zone.matches("\\P{C}+") || zone.length() > Member.MAX_ZONE_LENGTH) {
             throw new InvalidSettingException(
                     "the zone in '%s' does not have 1 to %s printable characters"
                             .formatted(argument, Member.MAX_ZONE_LENGTH));
         }
         try {
-            return new Host(new NodeId(parts.group(1)), parseName(parts.group(2)), zone);
+            return new Host(
+                    new NodeId(InvisibleCharacters.strip(parts.group(1))),
+                    parseName(parts.group(2)),
+                    zone);
         } catch (IllegalArgumentException e) {
             throw new InvalidSettingException("'" + argument + "': " + e.getMessage());
         }
@@ -40,7 +45,10 @@ record Host(NodeId id, String name, String zone) {
 
     /** Accepts only what a certificate can name, which is also safe as a file name. */
     static String parseName(String text) {
-        String name = text.toLowerCase(Locale.ROOT).replaceFirst("^\\[(.*)]$", "$1");
+        String name =
+                InvisibleCharacters.strip(text)
+                        .toLowerCase(Locale.ROOT)
+                        .replaceFirst("^\\[(.*)]$", "$1");
         if (name.length() > MAX_NAME_LENGTH
                 || !(isAddress(name)
                         ? isUnicast(name)

@@ -138,9 +138,9 @@ public final class SetupCommand implements Subcommand {
         require(
                 !root.toString().matches("[a-z0-9-]+=.*"),
                 "'" + root + "' looks like a node, but the first argument is the directory");
-        require(!nodes.isEmpty(), "give at least one node as ID=HOST[/ZONE]");
-        require(replace == null || nodes.size() == 1, "--replace takes one new node");
-        List<Host> hosts = nodes.stream().map(Host::parse).toList();
+        List<Host> hosts = nodes.stream().filter(node -> !node.isBlank()).map(Host::parse).toList();
+        require(!hosts.isEmpty(), "give at least one node as ID=HOST[/ZONE]");
+        require(replace == null || hosts.size() == 1, "--replace takes one new node");
         Set<String> seen = new HashSet<>();
         for (Host host : hosts) {
             for (String name : List.of("the id " + host.id(), "the host " + host.name())) {

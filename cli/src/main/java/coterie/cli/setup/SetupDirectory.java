@@ -8,7 +8,9 @@ import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.ring.NodeId;
+import coterie.text.Encodings;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -87,7 +89,13 @@ record SetupDirectory(Path root) {
             throws IOException {
         Map<Path, String> files = settingsFiles(hosts, settings);
         for (String name : List.of(CA, SECRET, ROOT_TOKEN, DYNAMODB_KEY)) {
-            putForEach(files, hosts, name, Files.readString(root.resolve(member, name)));
+            putForEach(
+                    files,
+                    hosts,
+                    name,
+                    Encodings.decode(
+                            Files.readAllBytes(root.resolve(member, name)),
+                            StandardCharsets.UTF_8));
         }
         files.putAll(certificates(hosts, readCa()));
         return files;
