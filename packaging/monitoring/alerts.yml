@@ -176,7 +176,7 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has a certificate that expires within a week. Replace its files."
+          summary: "{{ $labels.instance }} has a certificate that expires within a week. 'coterie status' says how to renew it."
           runbook: docs/failures.md#troubleshooting
       - alert: CoterieBackupOld
         expr: time() - max_over_time(coterie_backup_last_timestamp_seconds[2d]) > 86400

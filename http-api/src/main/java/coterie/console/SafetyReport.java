@@ -41,7 +41,8 @@ public record SafetyReport(
         Health health,
         LagReport lag,
         Map<String, Set<Integer>> uncopied,
-        List<String> advice)
+        List<String> advice,
+        boolean certificateExpired)
         implements MemberSafety {
 
     /** Version 0.5 cannot read two newer states, which other parts of the assessment reveal. */
@@ -77,6 +78,7 @@ public record SafetyReport(
                             Map.entry("health", Health.HEALTHY),
                             Map.entry("lag", LagReport.UNKNOWN),
                             Map.entry("uncopied", Map.of()),
-                            Map.entry("advice", List.of())),
+                            Map.entry("advice", List.of()),
+                            Map.entry("certificateExpired", false)),
                     TIMEOUT);
 }

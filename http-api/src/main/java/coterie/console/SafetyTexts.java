@@ -101,6 +101,11 @@ final class SafetyTexts {
                             "%s has a shard whose disk has failed. Check the disk, and its log.",
                             name);
             case SICK_DISK -> diskFault(name, report.health());
+            case EXPIRED_CERTIFICATE ->
+                    text(
+                            "%s has an expired certificate, so no member can connect to it again."
+                                    + " Stop no node until you have renewed it.",
+                            name);
             case NOT_READY -> text("%s is starting or stopping. Wait for it.", name);
             case UNCONFIRMED_DIRECTORY ->
                     text(

@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +30,7 @@ public final class CertificateReloader {
     private volatile PeerAuthenticator.Tls peerTls;
     private String loadedContents;
     private String lastError = "";
+    private String lastExpiryWarning = "";
 
     public CertificateReloader(Certificates.Source source, NodeId node) throws IOException {
         this.source = source;
@@ -45,8 +48,25 @@ public final class CertificateReloader {
         return peerTls;
     }
 
-    /** Reads the files, which may block, and returns whether new certificates were loaded. */
+    public Optional<String> expiryWarning() {
+        return current.firstExpiry().warning(node, Instant.now());
+    }
+
+    /**
+     * Reads the files, which may block, and returns whether new certificates were loaded. Logs each
+     * new {@link #expiryWarning}.
+     */
     public synchronized boolean reload() {
+        boolean isRenewed = loadIfChanged();
+        String warning = expiryWarning().orElse("");
+        if (!warning.isEmpty() && !warning.equals(lastExpiryWarning)) {
+            LOG.warn(warning);
+        }
+        lastExpiryWarning = warning;
+        return isRenewed;
+    }
+
+    private boolean loadIfChanged() {
         try {
             String newContents = contents();
             if (newContents.equals(loadedContents)) {
@@ -57,7 +77,9 @@ public final class CertificateReloader {
             current = reloaded;
             loadedContents = newContents;
             lastError = "";
-            LOG.info("new connections use a certificate that expires at {}", reloaded.expiry());
+            LOG.info(
+                    "new connections use a certificate that expires at {}",
+                    reloaded.firstExpiry().time());
             return true;
         } catch (IOException e) {
             if (!lastError.equals(e.toString())) {

@@ -9,10 +9,12 @@ import io.vertx.core.net.TrustOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
@@ -24,12 +26,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node's certificates and trusted CAs, as loaded from their files at one point in time.
  *
- * @param expiry the earlier expiry, if the client port has its own certificate
+ * @param firstExpiry the first expiry among the certificates of both ports and their issuers
+ * @param peerExpiry when other nodes begin to reject this one
  * @param clientTrust trusts the CAs of client certificates; null if client certificates are not
  *     used
  */
 public record Certificates(
-        Instant expiry,
+        CertificateExpiry firstExpiry,
+        Instant peerExpiry,
         KeyManagerFactory peerKeys,
         KeyManagerFactory httpKeys,
         TrustManagerFactory peerTrust,
@@ -87,7 +91,10 @@ public record Certificates(
                     "it must be valid now, for servers and clients, and signed by "
                             + source.ca()
                             + ": "
-                            + e.getMessage(),
+                            + e.getMessage()
+                            + (e instanceof CertificateExpiredException
+                                    ? ". " + CertificateExpiry.REMEDY
+                                    : ""),
                     e);
         }
         Path clientCa = source.clientCa();
@@ -96,16 +103,30 @@ public record Certificates(
         }
         List<X509Certificate> httpChain = Pem.sortIntoChain(Pem.certificates(source.httpCert()));
         return new Certificates(
-                Collections.min(
-                                List.of(
-                                        chain.getFirst().getNotAfter(),
-                                        httpChain.getFirst().getNotAfter()))
-                        .toInstant(),
+                firstExpiry(source, chain, httpChain),
+                chain.getFirst().getNotAfter().toInstant(),
                 Pem.keyManagers(chain, source.key()),
                 Pem.keyManagers(httpChain, source.httpKey()),
                 peerTrust,
                 clientCa == null ? null : Pem.trustManagers(clientCa),
                 source.protocols());
+    }
+
+    /** Ignores a CA that has not signed this node's chain, or that the file also has renewed. */
+    private static CertificateExpiry firstExpiry(
+            Source source, List<X509Certificate> chain, List<X509Certificate> httpChain)
+            throws IOException {
+        Optional<X509Certificate> signer =
+                Pem.certificates(source.ca()).stream()
+                        .filter(ca -> Pem.hasSigned(ca, chain.getLast()))
+                        .max(Comparator.comparing(X509Certificate::getNotAfter));
+        return Stream.of(
+                        CertificateExpiry.of(source.cert(), chain.stream()),
+                        CertificateExpiry.of(source.httpCert(), httpChain.stream()),
+                        CertificateExpiry.of(source.ca(), signer.stream()))
+                .flatMap(expiries -> expiries)
+                .min(Comparator.comparing(CertificateExpiry::time))
+                .orElseThrow();
     }
 
     private static void requireServerAndClientAuthUsage(X509Certificate certificate)

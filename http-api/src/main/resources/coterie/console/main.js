@@ -114,7 +114,13 @@ function onStateReceived(newState) {
     findElement("#verdict"),
     safety && h("a", { class: `badge ${safety.verdict}`, href: "#safety" }, VERDICT_LABELS[safety.verdict]),
   );
-  show(findElement("#summary"), `${formatCount(cluster.members.length, "member")} · epoch ${cluster.epoch}`);
+  // These do not change the verdict, so nothing else would lead the operator to them.
+  const warnings = safety?.reasons.filter((reason) => reason.verdict === "safe").length ?? 0;
+  show(
+    findElement("#summary"),
+    `${formatCount(cluster.members.length, "member")} · epoch ${cluster.epoch} `,
+    warnings > 0 && h("a", { class: "degraded", href: "#safety" }, formatCount(warnings, "warning")),
+  );
   show(
     findElement("#caller"),
     h("span", { class: "quiet" }, `${describeAccess(caller)} `),

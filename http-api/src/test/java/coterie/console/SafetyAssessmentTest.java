@@ -74,7 +74,8 @@ class SafetyAssessmentTest {
                 Health.HEALTHY,
                 lag,
                 Map.of(),
-                List.of());
+                List.of(),
+                false);
     }
 
     private void setReport(String member, SafetyReport report) {
@@ -230,7 +231,8 @@ class SafetyAssessmentTest {
                         Health.HEALTHY,
                         LagReport.UNKNOWN,
                         Map.of(),
-                        List.of());
+                        List.of(),
+                        false);
         NodeId self = new NodeId("n1");
 
         SafetyAssessment safety =
@@ -294,7 +296,8 @@ class SafetyAssessmentTest {
                                     Health.HEALTHY,
                                     LagReport.UNKNOWN,
                                     Map.of(),
-                                    List.of()));
+                                    List.of(),
+                                    false));
                     assertVerdict(assess(3, 3), Verdict.DEGRADED, reason);
                 });
     }

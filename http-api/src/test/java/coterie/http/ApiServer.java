@@ -282,6 +282,11 @@ public final class ApiServer implements AutoCloseable {
 
     private final class FakeNodeStatus implements NodeStatus {
         @Override
+        public boolean hasExpiredCertificate() {
+            return false;
+        }
+
+        @Override
         public List<String> advice() {
             return List.of();
         }

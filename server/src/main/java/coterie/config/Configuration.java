@@ -34,13 +34,15 @@ public record Configuration(NodeIdentity identity, Settings settings, List<Strin
         if (identity != null && tls != null) {
             Certificates certificates =
                     values.file(Setting.TLS_CERT, _ -> Certificates.read(tls, identity.id()));
-            if (certificates != null && certificates.expiry().isBefore(Instant.now())) {
-                warnings.add(
-                        tls.httpCert()
-                                + " expired at "
-                                + certificates.expiry()
-                                + ", so clients will reject it");
+            if (certificates != null) {
+                certificates
+                        .firstExpiry()
+                        .warning(identity.id(), Instant.now())
+                        .ifPresent(warnings::add);
             }
+        }
+        if (identity != null) {
+            warnings.addAll(HostNames.warnings(identity));
         }
         boolean hasPeerAuthentication =
                 sources.has(Setting.TLS_CERT) || sources.has(Setting.SECRET_FILE);

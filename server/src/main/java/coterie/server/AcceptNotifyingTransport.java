@@ -46,6 +46,14 @@ final class AcceptNotifyingTransport extends VertxInternals.Nio implements Trans
         }
     }
 
+    /**
+     * Closes all listening sockets, and keeps the connections. Vert.x itself would first detach the
+     * event loops from a socket, and log a stack trace for each connection that arrives in between.
+     */
+    void stopAccepting() {
+        serverChannels.close().awaitUninterruptibly(LifecycleSteps.TIMEOUT.toMillis());
+    }
+
     @Override
     public void configure(TcpConfig config, boolean isDomainSocket, ServerBootstrap bootstrap) {
         super.configure(config, isDomainSocket, bootstrap);

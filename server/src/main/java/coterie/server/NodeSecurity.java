@@ -14,6 +14,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ServerSSLOptions;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,12 +59,23 @@ final class NodeSecurity {
         return certificates == null ? null : certificates.current().forClients();
     }
 
+    Optional<String> expiryWarning() {
+        return certificates == null ? Optional.empty() : certificates.expiryWarning();
+    }
+
+    boolean hasExpiredCertificate() {
+        return certificates != null && Instant.now().isAfter(certificates.current().peerExpiry());
+    }
+
     void registerMetrics(MeterRegistry registry) {
         Meters meters = new Meters(registry);
         meters.gauge(
                 "coterie.certificate.expiry.timestamp.seconds",
-                "When the node's certificate expires; 0 without TLS",
-                () -> certificates == null ? 0 : certificates.current().expiry().getEpochSecond());
+                "When the node's certificate or one of its issuers expires; 0 without TLS",
+                () ->
+                        certificates == null
+                                ? 0
+                                : certificates.current().firstExpiry().time().getEpochSecond());
     }
 
     /** Periodically reloads renewed certificates until Vert.x is closed. */

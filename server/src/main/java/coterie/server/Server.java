@@ -1,6 +1,7 @@
 package coterie.server;
 
 import coterie.advice.WriteSampler;
+import coterie.config.HostNames;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.dynamodb.DynamoDb;
@@ -115,11 +116,8 @@ public final class Server {
                         identity.dataDirectory(),
                         transport.shards(),
                         host.version(),
-                        settings
-                                .storage()
-                                .shardAdvice(identity.id(), host.cores(), storage.shardCount())
-                                .stream()
-                                .toList());
+                        advice(host, storage),
+                        security);
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         this.metadataService =
                 new MetadataLogService(
@@ -152,6 +150,14 @@ public final class Server {
         this.spans = Spans.of(settings.telemetry(), identity.id());
         this.http = createHttpListener(apiDependencies(clusterId, storage, registry));
         registerMetrics(registry);
+    }
+
+    private List<String> advice(HostContext host, Storage storage) {
+        List<String> advice = new ArrayList<>(HostNames.warnings(identity));
+        settings.storage()
+                .shardAdvice(identity.id(), host.cores(), storage.shardCount())
+                .ifPresent(advice::add);
+        return advice;
     }
 
     private RemovalWatcher createRemovalWatcher(
@@ -416,7 +422,14 @@ public final class Server {
 
     /** Returns the URL for clients. */
     public String url() {
-        return settings.security().scheme() + "://" + identity.http();
+        // No certificate is valid for a wildcard address.
+        boolean usesAdvertised =
+                settings.security().tls() != null
+                        && identity.http().isWildcard()
+                        && identity.advertiseHttp() != null;
+        return settings.security().scheme()
+                + "://"
+                + (usesAdvertised ? identity.advertiseHttp() : identity.http());
     }
 
     /** Gives in-process access to ordinary keys, bypassing the readiness gate. */
@@ -449,6 +462,7 @@ public final class Server {
         gate.drain();
         http.drain();
         boolean _ = drained.await(HttpListener.RESPONSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+        AcceptNotifyingTransport.of(vertx).stopAccepting();
         LifecycleSteps.awaitQuietly(http.shutdown(Duration.ofMillis(500)));
         LifecycleSteps.awaitQuietly(transport.close());
         abandonStateFiles();
@@ -466,6 +480,7 @@ public final class Server {
      */
     public void kill() {
         gate.drain();
+        AcceptNotifyingTransport.of(vertx).stopAccepting();
         http.abort();
         Future<Void> aborted = transport.abort();
         abandonStateFiles();

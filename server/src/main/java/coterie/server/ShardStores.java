@@ -34,6 +34,7 @@ final class ShardStores implements NodeStatus {
     private final Path directory;
     private final String version;
     private final List<String> advice;
+    private final NodeSecurity security;
     private final long startedNanos = System.nanoTime();
     private volatile List<String> setAside = List.of();
 
@@ -42,13 +43,15 @@ final class ShardStores implements NodeStatus {
             Path directory,
             List<ShardLoop> loops,
             String version,
-            List<String> advice)
+            List<String> advice,
+            NodeSecurity security)
             throws StartException {
         this.directory = directory;
         this.storage = storage;
         this.loops = loops;
         this.version = version;
         this.advice = advice;
+        this.security = security;
         for (ShardLoop loop : loops) {
             engines.add(storage.openShard(loop.index(), loop.mailbox()));
         }
@@ -74,7 +77,12 @@ final class ShardStores implements NodeStatus {
 
     @Override
     public List<String> advice() {
-        return advice;
+        return Stream.concat(security.expiryWarning().stream(), advice.stream()).toList();
+    }
+
+    @Override
+    public boolean hasExpiredCertificate() {
+        return security.hasExpiredCertificate();
     }
 
     @Override

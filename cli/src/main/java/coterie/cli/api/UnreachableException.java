@@ -2,6 +2,7 @@ package coterie.cli.api;
 
 import coterie.client.CoterieException;
 import coterie.client.internal.FailureText;
+import coterie.security.CertificateExpiry;
 
 /** Thrown when no response is received from the node. */
 public final class UnreachableException extends RuntimeException {
@@ -27,6 +28,9 @@ public final class UnreachableException extends RuntimeException {
     private static String advice(String detail) {
         if (detail.contains(FailureText.UNTRUSTED_CA)) {
             return "; give the CA's certificate with --ca or COTERIE_CA";
+        }
+        if (detail.contains(FailureText.EXPIRED_CERTIFICATE)) {
+            return ". " + CertificateExpiry.REMEDY;
         }
         return detail.contains(FailureText.CLIENT_CERTIFICATE) ? " (--cert and --cert-key)" : "";
     }

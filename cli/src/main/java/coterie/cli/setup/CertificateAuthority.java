@@ -93,7 +93,7 @@ final class CertificateAuthority {
         return ca.privatePem();
     }
 
-    /** Returns a certificate and its new key. It expires before the CA, whose end has no alert. */
+    /** Returns a certificate and its new key. It expires before the CA. */
     String issue(Host host) throws IOException {
         Instant end = ca.certificate().getNotAfter().toInstant();
         long days = Math.min(NODE_DAYS, Duration.between(Instant.now(), end).toDays());

@@ -1,5 +1,6 @@
 package coterie.cli.setup;
 
+import coterie.config.HostNames;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
@@ -46,8 +47,14 @@ record HostSettings(Map<Setting, String> shared, int httpPort, int peerPort) {
     String yaml(Host host) {
         Map<Setting, String> all = new EnumMap<>(shared);
         all.put(Setting.ID, host.id().value());
-        all.put(Setting.HTTP, http(host).toString());
-        all.put(Setting.PEER, peer(host).toString());
+        String listenHost = host.name();
+        if (HostNames.isAmbiguous(host.name())) {
+            listenHost = "0.0.0.0";
+            all.put(Setting.ADVERTISE_HTTP, http(host).toString());
+            all.put(Setting.ADVERTISE_PEER, peer(host).toString());
+        }
+        all.put(Setting.HTTP, new HostPort(listenHost, httpPort).toString());
+        all.put(Setting.PEER, new HostPort(listenHost, peerPort).toString());
         all.put(Setting.ZONE, host.zone());
         SettingSources sources = new SettingSources();
         StringBuilder yaml = new StringBuilder();

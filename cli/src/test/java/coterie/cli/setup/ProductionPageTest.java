@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -26,13 +27,16 @@ class ProductionPageTest {
     private static final Path STAND_INS =
             ROOT.resolve("cli/src/test/resources/coterie/cli/setup/hosts.sh");
     private static final Pattern INSTRUCTION =
-            Pattern.compile("(?s)```sh\n(.*?) *```|Repeat steps? (\\d+(?:(?:, | and )\\d+)*)");
+            Pattern.compile(
+                    "(?s)```sh\n(.*?) *```(?:\n\n *```text\n(.*?)```)?"
+                            + "|Repeat steps? (\\d+(?:(?:, | and )\\d+)*)");
 
-    /** Python and Node.js are optional, as elsewhere in the CI tier. */
+    /** Prometheus, Python and Node.js are optional, as elsewhere in the CI tier. */
     private static final String OTHER_CLIENTS =
             """
             url=https://10.0.0.1:8101
             curl -sS --cacert "$COTERIE_CA" -w 'anonymous: %{http_code}' $url/v1/kv/carts/alice
+            if command -v prometheus; then scrape; fi
             if command -v python3; then python3 -c '
             import ssl, sys, urllib.request
             tls = ssl.create_default_context(cafile=sys.argv[2])
@@ -45,12 +49,25 @@ class ProductionPageTest {
 
     @TempDir Path dir;
 
+    /** The documented outputs, by the file that gets the actual one. */
+    private final Map<String, String> expectedOutputs = new LinkedHashMap<>();
+
+    private final int port = TestPorts.next();
+
     @Test
     @Tag("ci")
     void tenStepsLeadToASafeClusterWithATokenAndABackup() throws Exception {
         assertThat(instructions("Ten steps")).hasSize(10);
 
-        String output = run(commands("Ten steps") + "run_nightly_job\n" + OTHER_CLIENTS);
+        String metricsPage = Files.readString(ROOT.resolve("docs/metrics.md"));
+        Files.writeString(dir.resolve("scrape.yml"), local(metricsPage.split("```(yaml)?", -1)[1]));
+
+        String output =
+                run(
+                        commands("Ten steps")
+                                + commands("Monitor the cluster")
+                                + "run_nightly_job\n"
+                                + OTHER_CLIENTS);
 
         assertThat(output).contains("health: safe", "256 partitions", "anonymous: 401");
         assertThat(dir.resolve("backups")).isDirectoryRecursivelyContaining("glob:**/backup.json");
@@ -87,20 +104,48 @@ class ProductionPageTest {
                 .containsPattern("e3 +active");
     }
 
-    private static List<MatchResult> instructions(String heading) throws IOException {
-        String page = Files.readString(ROOT.resolve("docs/production.md"));
-        String section = page.split("\n## " + heading + "\n", -1)[1].split("\n## ", -1)[0];
-        return INSTRUCTION.matcher(section).results().toList();
+    @Test
+    @Tag("long")
+    @Tag("end-to-end")
+    void afterARotationEveryNodeAcceptsOnlyTheNewRootToken() throws Exception {
+        String statuses =
+                """
+                for h in $hosts; do for token in "$old" "$COTERIE_TOKEN"; do
+                    curl -s --cacert "$COTERIE_CA" -H "Authorization: Bearer $token" \\
+                        -o /dev/null -w '%{http_code} ' https://$h:8101/v1/tokens
+                done; done >statuses
+                """;
+
+        var _ =
+                run(
+                        commands("Ten steps")
+                                + "old=$COTERIE_TOKEN\n"
+                                + commands("Rotate the root token")
+                                + statuses);
+
+        assertThat(dir.resolve("statuses")).hasContent("401 200 ".repeat(3));
     }
 
-    private static String commands(String heading) throws IOException {
+    private static List<MatchResult> instructions(String heading) throws IOException {
+        return INSTRUCTION.matcher(ProductionPage.section(heading)).results().toList();
+    }
+
+    private String commands(String heading) throws IOException {
         List<MatchResult> steps = instructions("Ten steps");
         StringBuilder script = new StringBuilder();
         for (MatchResult instruction : instructions(heading)) {
             if (instruction.group(1) != null) {
-                script.append(instruction.group(1));
+                String expected = instruction.group(2);
+                if (expected == null) {
+                    script.append(instruction.group(1));
+                } else {
+                    String file = "output-" + expectedOutputs.size();
+                    expectedOutputs.put(file, expected.replaceAll("(?m)^ +", "").strip());
+                    script.append(
+                            "{\n" + instruction.group(1) + "} >" + file + "; cat " + file + "\n");
+                }
             } else {
-                for (String number : instruction.group(2).split("\\D+", -1)) {
+                for (String number : instruction.group(3).split("\\D+", -1)) {
                     script.append(steps.get(Integer.parseInt(number) - 1).group(1));
                 }
             }
@@ -108,14 +153,17 @@ class ProductionPageTest {
         return script.toString();
     }
 
+    private String local(String text) {
+        return text.replace("10.0.0.", "127.0.0.")
+                .replace("10.1.0.", "127.0.0.1")
+                .replace(":8101", ":" + port);
+    }
+
     private String run(String commands) throws Exception {
         var _ = TestPorts.loopback(2);
-        int port = TestPorts.next();
-        String local =
-                commands.replace("10.0.0.", "127.0.0.")
-                        .replace("10.1.0.", "127.0.0.1")
-                        .replace(":8101", ":" + port);
-        Files.writeString(dir.resolve("page.sh"), Files.readString(STAND_INS) + "set -v\n" + local);
+
+        Files.writeString(
+                dir.resolve("page.sh"), Files.readString(STAND_INS) + "set -v\n" + local(commands));
         List<String> command = new ArrayList<>(List.of("bash", "page.sh"));
         command.addAll(ArchivedClasses.javaCommand());
         Path output = dir.resolve("output");
@@ -126,10 +174,15 @@ class ProductionPageTest {
         environment.put("UNIT", ROOT.resolve("packaging/debian/coterie.service").toString());
         environment.put("HTTP_PORT", String.valueOf(port));
         environment.put("PEER_PORT", String.valueOf(TestPorts.next()));
+        environment.put("PROMETHEUS_PORT", String.valueOf(TestPorts.next()));
         Process shell = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
         try {
             assertThat(shell.waitFor(20, TimeUnit.MINUTES)).as("the commands end").isTrue();
             assertThat(shell.exitValue()).as("the exit status").isZero();
+            expectedOutputs.forEach((file, expected) ->
+                    assertThat(dir.resolve(file))
+                            .content()
+                            .matches(ProductionPage.pattern(local(expected)) + "\\s*"));
             return Files.readString(output);
         } finally {
             shell.descendants().forEach(ProcessHandle::destroyForcibly);

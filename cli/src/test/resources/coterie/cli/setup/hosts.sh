@@ -37,7 +37,12 @@ scp() (
 )
 
 systemctl() {
-    test "$*" = 'enable --now coterie'
+    if [ "$*" = 'restart coterie' ]; then
+        kill "$(cat pid)"
+        while grep -qs 'State:.[^Z]' "/proc/$(cat pid)/status"; do sleep 0.1; done
+    else
+        test "$*" = 'enable --now coterie'
+    fi
     mkdir -p var/log/coterie
     "${java[@]}" $(sed -n 's,^ExecStart=/usr/bin/coterie,,p' "$UNIT" | relocate) >log 2>&1 &
     echo $! >pid
@@ -55,5 +60,19 @@ destroy() {
     rm -r "hosts/$1"
     until coterie status | grep "active *no .*$1:"; do :; done
 }
+
+# Runs Prometheus with the manual's configuration, until it has scraped three nodes.
+scrape() (
+    { echo 'global: {scrape_interval: 5s}'; sed "s,/etc/prometheus,$WORK/cluster/operator," scrape.yml; } >prometheus.yml
+    prometheus --storage.tsdb.path=tsdb "--web.listen-address=127.0.0.1:$PROMETHEUS_PORT" &
+    trap 'kill $!' EXIT
+    targets=
+    until [[ $targets = *'"up"'*'"up"'*'"up"'* ]]; do
+        sleep 0.5
+        kill -0 $!
+        targets=$(curl -s "http://127.0.0.1:$PROMETHEUS_PORT/api/v1/targets") || true
+        if grep -o '"lastError":"[^"][^}]*' <<<"$targets" | grep -v deadline; then exit 1; fi
+    done
+)
 
 touch coterie_1_all.deb

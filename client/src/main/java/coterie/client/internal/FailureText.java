@@ -22,6 +22,7 @@ public final class FailureText {
 
     // The CLI adds advice to a description that contains one of these phrases.
     public static final String UNTRUSTED_CA = "not issued by a trusted CA";
+    public static final String EXPIRED_CERTIFICATE = "the node's certificate has expired";
     public static final String CLIENT_CERTIFICATE = "a client certificate";
 
     private static final String OTHER_TLS_FAILURE =
@@ -70,7 +71,7 @@ public final class FailureText {
 
     private static String describeTlsFailure(Throwable failure) {
         if (causedBy(failure, CertificateExpiredException.class)) {
-            return "the node's certificate has expired";
+            return EXPIRED_CERTIFICATE;
         }
         if (causedBy(failure, CertificateNotYetValidException.class)) {
             return "the node's certificate is not valid yet; check the clocks";

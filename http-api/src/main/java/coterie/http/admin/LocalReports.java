@@ -182,6 +182,7 @@ public record LocalReports(
                 cluster.healthOf(cluster.self()),
                 lag,
                 uncopied,
-                status.advice());
+                status.advice(),
+                status.hasExpiredCertificate());
     }
 }

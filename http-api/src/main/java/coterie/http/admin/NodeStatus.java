@@ -37,4 +37,7 @@ public interface NodeStatus {
 
     /** Advice on the node's set-up, as whole sentences that name the node. */
     List<String> advice();
+
+    /** Whether other nodes reject new connections with this one. */
+    boolean hasExpiredCertificate();
 }

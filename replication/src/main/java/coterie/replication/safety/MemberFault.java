@@ -9,6 +9,7 @@ public enum MemberFault {
     CORRUPT_ROWS,
     STOPPED_SHARD,
     SICK_DISK,
+    EXPIRED_CERTIFICATE,
     NOT_READY,
     UNCONFIRMED_DIRECTORY,
     DIVERGED_UPDATES,
@@ -33,6 +34,7 @@ public enum MemberFault {
             case STOPPED_SHARD ->
                     !report.stoppedPartitions().isEmpty() && !CORRUPT_SHARD.isIn(report);
             case SICK_DISK -> report.health().isDiskFault() && !STOPPED_SHARD.isIn(report);
+            case EXPIRED_CERTIFICATE -> report.certificateExpired();
             case NOT_READY -> !report.ready() || report.health() == Health.STOPPING;
             case UNCONFIRMED_DIRECTORY -> !report.awaitedMembers().isEmpty();
             case DIVERGED_UPDATES -> report.divergedUpdates() > 0;

@@ -48,6 +48,9 @@ public interface MemberSafety {
 
     ClockStatus clock();
 
+    /** Open connections to the member continue, but no new one succeeds. */
+    boolean certificateExpired();
+
     LagReport lag();
 
     /**

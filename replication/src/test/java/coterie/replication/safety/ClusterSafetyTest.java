@@ -94,6 +94,7 @@ class ClusterSafetyTest {
                         report -> report.awaitedMembers = List.of("n2")),
                 fault(MemberFault.DIVERGED_UPDATES, report -> report.divergedUpdates = 1),
                 fault(MemberFault.FULL_DISK, report -> report.full = true),
+                fault(MemberFault.EXPIRED_CERTIFICATE, report -> report.certificateExpired = true),
                 fault(MemberFault.HINTS, report -> report.hasHints = true),
                 fault(
                         MemberFault.LOST_STRONG_KEYS,

@@ -13,6 +13,7 @@ final class FakeReport implements MemberSafety {
     boolean ready = true;
     Health health = Health.HEALTHY;
     boolean full;
+    boolean certificateExpired;
     Set<Integer> stoppedPartitions = Set.of();
     boolean hasCorruptShard;
     long unrepairedRows;
@@ -99,5 +100,10 @@ final class FakeReport implements MemberSafety {
     @Override
     public Map<String, Set<Integer>> uncopied() {
         return uncopied;
+    }
+
+    @Override
+    public boolean certificateExpired() {
+        return certificateExpired;
     }
 }

@@ -67,4 +67,9 @@ record SimulatedReport(
                 lag,
                 uncopied);
     }
+
+    @Override
+    public boolean certificateExpired() {
+        return false;
+    }
 }

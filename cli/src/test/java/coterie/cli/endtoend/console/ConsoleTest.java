@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.SettingSources;
+import coterie.ring.ports.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -307,6 +310,27 @@ class ConsoleTest extends ConsoleFixture {
         browser.awaitControl("Step").sendKeys(Keys.ARROW_LEFT);
         browser.awaitText("Step 33 of 34");
         browser.assertAccessible("protocols");
+    }
+
+    @Test
+    void everyViewLinksToTheWarningsThatDoNotChangeTheVerdict(@TempDir Path directory)
+            throws IOException {
+        try (NodeUnderTest node =
+                NodeUnderTest.start(
+                        directory,
+                        List.of("-XX:ActiveProcessorCount=2"),
+                        "serve",
+                        "--id=n1",
+                        "--data=" + directory.resolve("n1"),
+                        "--storage.shards=8",
+                        "--http=127.0.0.1:0",
+                        "--cluster=n1=127.0.0.1:" + TestPorts.next())) {
+            browser.open(node.nextLine().substring("ready ".length()) + "/#keys");
+            browser.press("1 warning");
+            browser.awaitText("n1 has 8 shards");
+            browser.assertAccessible("warning");
+            browser.open(cluster.url(0));
+        }
     }
 
     @Test
