@@ -19,16 +19,16 @@ public record BarGridChart(
         implements Chart {
 
     private static final int MARGIN = 16;
-    private static final int VALUE_WIDTH = 30;
     private static final int LINE_HEIGHT = 20;
     private static final int MIN_WIDTH = 520;
 
     /**
      * The widths of the row labels and of the longest bar, in pixels.
      *
+     * @param gap the space between the longest bar and the next column, which includes its text
      * @param colours each column's index into the palette
      */
-    public record Style(int labelWidth, int barWidth, List<Integer> colours) {}
+    public record Style(int labelWidth, int barWidth, int gap, List<Integer> colours) {}
 
     /** The name of a row. Consecutive rows of the same group share a heading. */
     public record RowLabel(String group, String name) {}
@@ -91,7 +91,7 @@ public record BarGridChart(
     }
 
     private int columnX(int panel, int column) {
-        int columnWidth = style.barWidth() + VALUE_WIDTH;
+        int columnWidth = style.barWidth() + style.gap();
         return MARGIN
                 + style.labelWidth()
                 + panel * (columns.size() * columnWidth + MARGIN)

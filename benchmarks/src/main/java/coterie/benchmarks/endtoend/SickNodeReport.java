@@ -118,7 +118,7 @@ record SickNodeReport(List<Sample> samples) {
                 distinct(sample -> new RowLabel("Event", sample.event().toString())),
                 SCOPES,
                 distinct(Sample::system).stream().map(this::panel).toList(),
-                new BarGridChart.Style(116, 52, List.of(0, 1)));
+                new BarGridChart.Style(116, 52, 30, List.of(0, 1)));
     }
 
     private Panel panel(SickSystem system) {

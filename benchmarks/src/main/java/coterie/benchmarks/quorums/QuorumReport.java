@@ -152,7 +152,7 @@ record QuorumReport(QuorumResults results) {
                 chart(
                         results.scenarios(),
                         results.settings(),
-                        new BarGridChart.Style(160, 52, COLOURS)));
+                        new BarGridChart.Style(160, 52, 30, COLOURS)));
         if (results.scenarios().contains(Scenario.SLOW_REPLICA)
                 && results.settings().containsAll(SUMMARY_SETTINGS)) {
             charts.put(
@@ -160,7 +160,7 @@ record QuorumReport(QuorumResults results) {
                     chart(
                             List.of(Scenario.SLOW_REPLICA),
                             SUMMARY_SETTINGS,
-                            new BarGridChart.Style(170, 170, COLOURS)));
+                            new BarGridChart.Style(170, 135, 70, COLOURS)));
         }
         return charts;
     }
