@@ -266,7 +266,7 @@ export function trialView() {
       field("Quorum type", quorumSelect),
     ),
     quorumNote,
-    h("p", { class: "row" }, field("Bucket", bucketInput), field("Key", keyInput), field("Value", valueInput)),
+    h("p", { class: "row" }, field("Bucket", bucketInput), field("Key", keyInput), field("Next value", valueInput)),
     h(
       "p",
       { class: "row" },

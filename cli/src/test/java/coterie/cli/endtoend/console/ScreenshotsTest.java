@@ -25,7 +25,6 @@ import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -199,20 +198,13 @@ class ScreenshotsTest {
         browser.saveDocsScreenshot("safety");
 
         browser.press("Try N, R, W");
-        browser.type(
-                "Key",
-                Stream.of("tea", "coffee", "milk", "cocoa")
-                        .filter(this::isOnTheDeadNode)
-                        .findFirst()
-                        .orElseThrow());
+        browser.type("Key", "coffee");
+        browser.type("Next value", "espresso");
         browser.choose("Write quorum (W)", "3");
         browser.press("Write");
-        browser.awaitText("stores it as a hint");
+        // The README and console.md name these nodes.
+        browser.awaitText(
+                "n4 primary.*n2 primary.*n3 primary.*n1 fallback nothing espresso stores it as a hint");
         browser.saveDocsScreenshot("trial");
-    }
-
-    private boolean isOnTheDeadNode(String key) {
-        String path = "/v1/cluster/preference-list?bucket=coterie-trial&key=" + key;
-        return ResponseJson.parse(api.get(path).body()).path("primaries").toString().contains("n2");
     }
 }
