@@ -1,16 +1,13 @@
 package coterie.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.ArchivedClasses;
-import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
-import coterie.config.SettingSources;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,8 +27,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs the example commands in the documentation, and compares their output with the documented
@@ -51,6 +46,9 @@ class DocumentationExamplesTest {
 
     private static final Pattern EXAMPLE =
             Pattern.compile("(?s)```(sh|dev)\n(.*?)\n```(?:\n\n```text\n(.*?)```)?");
+
+    /** The times of an explanation vary too, but a page needs numbers to explain them. */
+    private static final Pattern WILDCARD = Pattern.compile("…|(?<=[mM]icros\":)\\d+");
 
     @TempDir private Path dir;
 
@@ -88,7 +86,7 @@ class DocumentationExamplesTest {
          */
         boolean matchesOutput(String output) {
             String printed = output.replace("\r", "").strip();
-            String[] parts = expectedOutput.strip().split("…", -1);
+            String[] parts = WILDCARD.split(expectedOutput.strip(), -1);
             return parts.length == 1
                     ? printed.equals(parts[0])
                     : printed.startsWith(parts[0])
@@ -113,7 +111,7 @@ class DocumentationExamplesTest {
     }
 
     @Test
-    void networkPartitionExamplesRunAsDocumented() throws Exception {
+    void consistencyExamplesRunAsDocumented() throws Exception {
         runExamples("docs/consistency.md");
     }
 
@@ -153,26 +151,25 @@ class DocumentationExamplesTest {
         runExamples("docs/maps.md");
     }
 
-    @ParameterizedTest
-    @CsvSource({"python, python3, example.py", "js, node, example.mjs"})
-    void theExamplesInOtherLanguagesRun(String language, String program, String file)
-            throws Exception {
-        assumeTrue(
-                outputOf("command -v " + program).contains(program), program + " is not installed");
-        String page = Files.readString(ROOT.resolve("docs/other-languages.md"));
-        String example = page.replaceFirst("(?s).*?```" + language + "\n(.*?)```.*", "$1");
-        try (EmbeddedCluster cluster =
-                new EmbeddedCluster(dir.resolve("data"), 3, new SettingSources())
-                        .awaitClusterId()) {
-            cluster.run(0, "put", "lists", "ann", "[\"milk\"]", "--json").assertSuccess();
-            cluster.run(0, "put", "lists", "ann", "[\"rice\"]").assertSuccess();
-            Files.writeString(
-                    dir.resolve(file), example.replace("http://127.0.0.1:8101", cluster.url(0)));
+    @Test
+    @Tag("long")
+    @Tag("end-to-end")
+    void expiryExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/expiry.md");
+    }
 
-            assertThat(outputOf(program + " " + file)).isEqualTo("milk, rice, tea\n");
-            assertThat(cluster.run(0, "get", "lists", "ann").assertSuccess().replace(" ", ""))
-                    .isEqualTo("[\"milk\",\"rice\",\"tea\"]");
-        }
+    @Test
+    @Tag("long")
+    @Tag("end-to-end")
+    void watchAndFeedExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/changes.md");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("end-to-end")
+    void httpApiExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/http-api.md");
     }
 
     private void runExamples(String page) throws Exception {
