@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ReportService;
 import coterie.replication.api.ReportService.Report;
@@ -51,6 +52,7 @@ public final class MemberReports {
     private final ClusterView cluster;
     private final Map<String, AsyncLoadingCache<String, CachedReport>> localReports =
             new ConcurrentHashMap<>();
+    private Map<String, BucketProperties> reportedBuckets = Map.of();
 
     /** A kind of report. Its name is part of the protocol between nodes. */
     public record Topic<T>(
@@ -142,7 +144,17 @@ public final class MemberReports {
         }
     }
 
+    /** A report from before a change of n would say that the cluster is already safe again. */
+    private synchronized void invalidateIfBucketsChanged() {
+        Map<String, BucketProperties> buckets = cluster.metadata().buckets();
+        if (!buckets.equals(reportedBuckets)) {
+            localReports.values().forEach(cache -> cache.asMap().clear());
+        }
+        reportedBuckets = buckets;
+    }
+
     private void serveReport(String topic, Consumer<Report> listener) {
+        invalidateIfBucketsChanged();
         AsyncLoadingCache<String, CachedReport> cache = localReports.get(topic);
         if (cache == null) {
             listener.accept(Report.unavailable(ReplicaState.FAILED));

@@ -358,7 +358,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /** Returns this node's report for every member except n3, which is unreachable. */
-    private static final class LoopbackReportService implements ReportService {
+    public static final class LoopbackReportService implements ReportService {
         private volatile Reporter reporter = (_, _) -> {};
 
         @Override
