@@ -244,8 +244,8 @@ class DocumentationExamplesTest {
             Path output = dir.resolve("serve.txt");
             start("2>serve-log.txt " + step.command(), output);
             PartitionableCluster.await(step.toString(), () -> step.matchesOutput(read(output)));
-        } else if (step.command().equals("./coterie status")) {
-            // The status changes asynchronously, so poll until it matches.
+        } else if (step.command().matches("\\./coterie (status|bucket .*)")) {
+            // The status changes asynchronously, and properties may have to wait for an election.
             PartitionableCluster.await(
                     step.toString(), () -> step.matchesOutput(outputOf(step.command())));
         } else {
