@@ -7,6 +7,7 @@ import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.ring.Key;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,7 +97,7 @@ public final class RestoreAllCommand implements Subcommand {
     public Integer call() throws IOException, InterruptedException {
         requireValidOptions();
         try (BackupStore store = BackupStore.at(location)) {
-            BackupManifest manifest = BackupManifest.read(store);
+            BackupManifest manifest = readManifest(store);
             RestoreSelection selection = RestoreSelection.of(manifest, buckets, tables, newName);
             if (!manifest.missingMembers().isEmpty()) {
                 System.err.println(
@@ -125,6 +126,34 @@ public final class RestoreAllCommand implements Subcommand {
                             new ClusterRestore.Options(addsOnlyMissing, restoresTokens));
             requireNoGaps(manifest, "the restore has finished");
             return 0;
+        }
+    }
+
+    /** It never chooses among several backups: the newest may already lack what was lost. */
+    private static BackupManifest readManifest(BackupStore store) throws IOException {
+        try {
+            return BackupManifest.read(store);
+        } catch (IOException e) {
+            List<ListedBackup> backups =
+                    e.getCause() instanceof NoSuchFileException ? backupsUnder(store) : List.of();
+            if (backups.stream().allMatch(backup -> backup.summary() == null)) {
+                throw e;
+            }
+            ListedBackup.table(backups).forEach(System.err::println);
+            throw new IOException(
+                    store.describe("")
+                            + " is a directory of backups; choose the newest complete one from before the loss,"
+                            + " and run the command again with its LOCATION",
+                    e);
+        }
+    }
+
+    private static List<ListedBackup> backupsUnder(BackupStore store) {
+        try {
+            return ListedBackup.under(store);
+        } catch (IOException _) {
+            // The location may not exist, and a restore needs no permission to list it.
+            return List.of();
         }
     }
 

@@ -28,6 +28,9 @@ enum InputKind {
     NODE_BACKUPS(
             "a directory of node backups; give its files to 'coterie restore'"
                     + " or 'coterie export-all DIR --from-backups'"),
+    CLUSTER_BACKUPS(
+            "a directory of backups; list them with 'coterie backup-all PATH --list',"
+                    + " and give one to 'coterie restore-all'"),
     BACKUP_MANIFEST("part of a backup; give its directory to 'coterie restore-all'"),
     EXPORT_INDEX("part of an export; give its directory to 'coterie import-all'");
 
@@ -62,6 +65,7 @@ enum InputKind {
             case METADATA -> startsWith(path, ".{5}coterie agreement");
             case NODE_BACKUP -> startsWith(path, "PK.{28}manifest\\.json");
             case NODE_BACKUPS -> contains(path, 1, NODE_BACKUP::matches);
+            case CLUSTER_BACKUPS -> contains(path, 1, CLUSTER_BACKUP::matches);
             case BACKUP_MANIFEST ->
                     path.endsWith(MANIFEST_NAME) && startsWith(path, "\\{\\s*\"format\"");
             case EXPORT_INDEX ->

@@ -41,7 +41,8 @@ public final class WrongInput {
                         ? option.longestName()
                         : argument.paramLabel();
         return switch (command.name() + " " + name) {
-            case "restore-all LOCATION" -> Set.of(InputKind.CLUSTER_BACKUP);
+            case "restore-all LOCATION" ->
+                    Set.of(InputKind.CLUSTER_BACKUP, InputKind.CLUSTER_BACKUPS);
             case "import-all DIR" -> Set.of(InputKind.EXPORT);
             case "restore FILE", "export-all --from-backups" -> Set.of(InputKind.NODE_BACKUP);
             case "import FILE" ->

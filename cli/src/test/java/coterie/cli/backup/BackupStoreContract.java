@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import coterie.cli.testkit.CliResult;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -67,6 +68,32 @@ abstract class BackupStoreContract {
         try (InputStream in = store.open(DATA)) {
             assertThat(in.readAllBytes()).isEqualTo(bytes);
         }
+    }
+
+    @Test
+    void restoreAllListsTheBackupsOfADirectoryAndChoosesNone() throws IOException {
+        store.child("wednesday")
+                .put(UUID.randomUUID() + "/000001-carts.jsonl.gz", file("no manifest"));
+        assertThat(CliResult.run("restore-all", location, "--check").err())
+                .contains("backup.json is missing");
+        for (String day : List.of("monday", "tuesday")) {
+            store.child(day)
+                    .put(
+                            MANIFEST,
+                            new HandMadeBackup(work.resolve(day)).finish().resolve(MANIFEST));
+        }
+
+        CliResult result = CliResult.run("restore-all", location, "--check");
+
+        assertThat(result.status()).isOne();
+        assertThat(result.out()).isEmpty();
+        assertThat(result.err().replaceAll(" +", " "))
+                .contains(
+                        store.describe("monday") + " complete 2026-01-05",
+                        store.describe("tuesday") + " complete",
+                        store.describe("wednesday") + " unfinished")
+                .endsWith("run the command again with its LOCATION\n");
+        CliResult.run("restore-all", store.describe("monday"), "--check").assertSuccess();
     }
 
     @Test

@@ -29,6 +29,7 @@ class WrongInputTest {
             Map.ofEntries(
                     entry("backup", "restore-all"),
                     entry("backup/backup.json", "restore-all"),
+                    entry("nightly", "restore-all"),
                     entry("dump", "import-all"),
                     entry("dump/export.json", "import-all"),
                     entry("zips/n1.zip", "restore "),
@@ -59,6 +60,9 @@ class WrongInputTest {
         TestTables.create(cluster.api(0), "items", 1);
         cluster.run(0, "export-all", data.resolve("dump")).assertSuccess();
         cluster.run(0, "backup-all", data.resolve("backup"), "--retry-delay=100ms").assertSuccess();
+        Files.copy(
+                data.resolve("backup/backup.json"),
+                Files.createDirectories(data.resolve("nightly/monday")).resolve("backup.json"));
         cluster.run(0, "backup", Files.createDirectory(data.resolve("zips")).resolve("n1.zip"))
                 .assertSuccess();
         Files.createFile(
@@ -67,8 +71,8 @@ class WrongInputTest {
 
     @ParameterizedTest
     @CsvSource({
-        "restore-all URL --work DATA/work, backup",
-        "restore-all --check, backup",
+        "restore-all URL --work DATA/work, backup|nightly",
+        "restore-all --check, backup|nightly",
         "import-all URL, dump",
         "restore URL --data DATA/new, zips/n1.zip",
         "export-all DATA/merged --from-backups, zips/n1.zip",
