@@ -10,6 +10,7 @@ import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.replication.transport.TestCertificateAuthority;
 import io.netty.pkitesting.X509Bundle;
+import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -382,7 +383,9 @@ class ClientScenariosTest {
             startSecureNode();
         }
         Map<String, String> code = codeByLanguage(JAVA_GUIDE);
-        assertThat(code).as("Java, and fragments of a POM").containsOnlyKeys("java", "xml");
+        assertThat(code)
+                .as("Java, its output, and fragments of a POM")
+                .containsOnlyKeys("java", "text", "xml");
         Files.writeString(
                 directory.resolve("Guide.java"),
                 """
@@ -390,6 +393,7 @@ class ClientScenariosTest {
                 import java.nio.file.*;
                 import java.time.*;
                 import java.util.*;
+                import java.util.concurrent.*;
                 class Guide { public static void main(String[] arguments) throws Exception { %s } }
                 """
                         .formatted(
@@ -398,8 +402,76 @@ class ClientScenariosTest {
         shell.assertSucceeds(
                 """
                 cp ca ca.pem
-                COTERIE_TOKEN=$TOKEN "$JAVA" -XX:TieredStopAtLevel=1 --source 17 -cp "$COTERIE_CLASSPATH" Guide.java
+                COTERIE_TOKEN=$TOKEN "$JAVA" -XX:TieredStopAtLevel=1 --source 17 -cp "$COTERIE_CLASSPATH" \\
+                    Guide.java >guide.txt
                 """);
+        assertThat(directory.resolve("guide.txt")).hasContent(code.get("text"));
+    }
+
+    @Test
+    void theExamplesOfErrorHandlingRecognizeEachOutcome() throws IOException {
+        Map<String, String> code = codeByLanguage("docs/clients.md");
+        Files.writeString(
+                directory.resolve("Outcomes.java"),
+                """
+                import coterie.client.*;
+                class Outcomes { public static void main(String[] urls) {
+                    var builder = Coterie.builder(urls).attempts(2).timeout(java.time.Duration.ofMinutes(1));
+                    try (Coterie coterie = builder.build()) { for (int i = 0; i < 3; i++) { %s } }
+                } }
+                """
+                        .formatted(code.get("java")));
+        Files.writeString(
+                directory.resolve("outcomes.py"),
+                """
+                import sys
+                from coterie import Coterie, CoterieError
+                coterie = Coterie(sys.argv[1], attempts=2, timeout=60)
+                """
+                        + code.get("py").repeat(3));
+        Files.writeString(
+                directory.resolve("outcomes.ts"),
+                """
+                import { Coterie, CoterieError } from "coterie-client";
+                const coterie = new Coterie(process.argv.slice(2), { attempts: 2, timeoutMs: 60_000 });
+                for (let i = 0; i < 3; i++) { %s }
+                """
+                        .formatted(code.get("ts")));
+        shell.assertSucceeds("tsc --target es2022 outcomes.ts");
+
+        assertPrintsEachOutcome(
+                "\"$JAVA\" -XX:TieredStopAtLevel=1 --source 17 -cp \"$COTERIE_CLASSPATH\" Outcomes.java");
+        assertPrintsEachOutcome(PYTHONS.getFirst() + " outcomes.py");
+        assertPrintsEachOutcome(NODE_RUNTIMES.getFirst() + " outcomes.js");
+    }
+
+    private static void assertPrintsEachOutcome(String program) {
+        // Each line responds to an increment, and then to a delete and the read before it.
+        String responses =
+                """
+                ok primaries ok
+                unknown unknown fallbacks partial:some-primaries
+                forbidden no-primary partial:only-fallbacks
+                """;
+        Vertx vertx = Vertx.vertx();
+        try {
+            ScriptedNodes nodes =
+                    new ScriptedNodes(vertx, List.of(responses.strip().split("\\s", -1)));
+            shell.assertSucceeds(program + " " + nodes.url("A") + " >outcomes.txt");
+        } finally {
+            vertx.close().await();
+        }
+        assertThat(directory.resolve("outcomes.txt"))
+                .as(program)
+                .hasContent(
+                        """
+                        counted
+                        revoked
+                        unknown: repeat with the same id
+                        partial: repeat later
+                        not counted: forbidden
+                        too few replicas: repeat later
+                        """);
     }
 
     /** Joins the page's code blocks of each language. */
