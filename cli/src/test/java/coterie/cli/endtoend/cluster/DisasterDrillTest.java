@@ -81,11 +81,11 @@ class DisasterDrillTest {
             cluster = new PartitionableCluster(subdirectory("second"), 3).startAll();
             run(
                     HOME,
-                    documented("restore.md", "restore-all /backups/monday --check")
+                    documented("backup.md", "restore-all /backups/monday --check")
                             .replace("/backups/monday", BACKUP));
             run(
                     HOME,
-                    documented("restore.md", "restore-all /backups/monday")
+                    documented("backup.md", "restore-all /backups/monday")
                                     .replace("/backups/monday", BACKUP)
                             + " --work "
                             + subdirectory("progress"));
