@@ -31,13 +31,15 @@ import org.jspecify.annotations.Nullable;
  * The document that presents a {@link ClusterSafety}.
  *
  * @param reasons the most severe first
+ * @param warnings how many of the reasons call for an action, but do not change the verdict
  */
 public record SafetyAssessment(
         @JsonSerialize(using = ToStringSerializer.class) Verdict verdict,
         List<Reason> reasons,
         List<Node> nodes,
         List<Partition> partitions,
-        List<Region> regions) {
+        List<Region> regions,
+        int warnings) {
 
     /** A problem, its remedy and its severity. */
     public record Reason(
@@ -106,25 +108,31 @@ public record SafetyAssessment(
         reports.values().stream()
                 .flatMap(report -> report.regions().stream())
                 .forEach(region -> regions.merge(region.name(), region, RegionStatus::withLagsOf));
+        List<String> warnings =
+                reports.entrySet().stream()
+                        .flatMap(report ->
+                                SafetyTexts.notes(report.getKey().value(), report.getValue())
+                                        .stream())
+                        .toList();
         return new SafetyAssessment(
                 safety.verdict(),
-                reasons(safety, reports),
+                reasons(safety, reports, warnings),
                 responses.entrySet().stream()
                         .map(element -> node(element.getKey(), element.getValue()))
                         .toList(),
                 safety.partitions().stream().map(element -> partition(element, reports)).toList(),
-                regions.values().stream().map(region -> region(region, ring, safety)).toList());
+                regions.values().stream().map(region -> region(region, ring, safety)).toList(),
+                warnings.size());
     }
 
-    private static List<Reason> reasons(ClusterSafety safety, Map<NodeId, SafetyReport> reports) {
+    private static List<Reason> reasons(
+            ClusterSafety safety, Map<NodeId, SafetyReport> reports, List<String> warnings) {
         Set<Reason> reasons = new LinkedHashSet<>();
         for (Finding finding : safety.findings()) {
             SafetyTexts.describe(finding, reports)
                     .forEach(text -> reasons.add(new Reason(finding.verdict(), text)));
         }
-        reports.forEach((member, report) ->
-                SafetyTexts.notes(member.value(), report)
-                        .forEach(text -> reasons.add(new Reason(Verdict.SAFE, text))));
+        warnings.forEach(text -> reasons.add(new Reason(Verdict.SAFE, text)));
         return List.copyOf(reasons);
     }
 

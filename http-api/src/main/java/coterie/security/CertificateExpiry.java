@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** When a certificate in a file stops being valid. */
 public record CertificateExpiry(Path file, Instant time) {
@@ -16,9 +16,19 @@ public record CertificateExpiry(Path file, Instant time) {
 
     private static final int WARNING_DAYS = 30;
 
-    static Stream<CertificateExpiry> of(Path file, Stream<X509Certificate> certificates) {
-        return certificates.map(
-                each -> new CertificateExpiry(file, each.getNotAfter().toInstant()));
+    /**
+     * The first expiry in a chain that begins with its leaf. Bundles keep obsolete issuers, which
+     * must not hide the others, so an issuer that has already expired is ignored.
+     */
+    static CertificateExpiry of(Path file, List<X509Certificate> chain) {
+        Instant first = chain.getFirst().getNotAfter().toInstant();
+        for (X509Certificate certificate : chain) {
+            Instant end = certificate.getNotAfter().toInstant();
+            if (end.isBefore(first) && end.isAfter(Instant.now())) {
+                first = end;
+            }
+        }
+        return new CertificateExpiry(file, first);
     }
 
     /** The text changes once a day until the certificate has expired. */

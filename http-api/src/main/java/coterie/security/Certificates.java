@@ -104,7 +104,7 @@ public record Certificates(
         List<X509Certificate> httpChain = Pem.sortIntoChain(Pem.certificates(source.httpCert()));
         return new Certificates(
                 firstExpiry(source, chain, httpChain),
-                chain.getFirst().getNotAfter().toInstant(),
+                CertificateExpiry.of(source.cert(), chain).time(),
                 Pem.keyManagers(chain, source.key()),
                 Pem.keyManagers(httpChain, source.httpKey()),
                 peerTrust,
@@ -120,11 +120,11 @@ public record Certificates(
                 Pem.certificates(source.ca()).stream()
                         .filter(ca -> Pem.hasSigned(ca, chain.getLast()))
                         .max(Comparator.comparing(X509Certificate::getNotAfter));
-        return Stream.of(
-                        CertificateExpiry.of(source.cert(), chain.stream()),
-                        CertificateExpiry.of(source.httpCert(), httpChain.stream()),
-                        CertificateExpiry.of(source.ca(), signer.stream()))
-                .flatMap(expiries -> expiries)
+        return Stream.concat(
+                        Stream.of(
+                                CertificateExpiry.of(source.cert(), chain),
+                                CertificateExpiry.of(source.httpCert(), httpChain)),
+                        signer.stream().map(ca -> CertificateExpiry.of(source.ca(), List.of(ca))))
                 .min(Comparator.comparing(CertificateExpiry::time))
                 .orElseThrow();
     }

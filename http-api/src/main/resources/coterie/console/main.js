@@ -115,7 +115,7 @@ function onStateReceived(newState) {
     safety && h("a", { class: `badge ${safety.verdict}`, href: "#safety" }, VERDICT_LABELS[safety.verdict]),
   );
   // These do not change the verdict, so nothing else would lead the operator to them.
-  const warnings = safety?.reasons.filter((reason) => reason.verdict === "safe").length ?? 0;
+  const warnings = safety?.warnings ?? 0;
   show(
     findElement("#summary"),
     `${formatCount(cluster.members.length, "member")} · epoch ${cluster.epoch} `,

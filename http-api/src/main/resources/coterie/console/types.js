@@ -21,7 +21,7 @@
  * @typedef {{name: string, members: number, reachable: number, voters: number, oldestHintSeconds: number,
  *   oldestRepairSeconds: number, neverRepaired: number, oldest: boolean, lagSeconds: number, lagKnown: boolean}} Region
  * @typedef {{verdict: Verdict, reasons: {verdict: Verdict, text: string}[], partitions: Partition[], regions: Region[],
- *   nodes: {id: string, state: string, hints: Hints[], antiEntropy: ?RepairRound}[]}} Safety
+ *   nodes: {id: string, state: string, hints: Hints[], antiEntropy: ?RepairRound}[], warnings: number}} Safety
  * @typedef {{uptimeMillis: number, pid: number, processorMillis: number, reads: number, writes: number,
  *   quorumFailures: number, overloaded: number, latency: {millis: number, requests: number}[]}} LoadCounters
  * @typedef {{nodes: {id: string, state: string, load: ?LoadCounters}[]}} Load

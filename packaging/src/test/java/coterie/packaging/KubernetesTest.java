@@ -297,7 +297,7 @@ class KubernetesTest {
                     directory.resolve(verdict + ".json"),
                     Json.bytes(
                             new SafetyAssessment(
-                                    verdict, reasons, List.of(), List.of(), List.of())));
+                                    verdict, reasons, List.of(), List.of(), List.of(), 0)));
         }
         return fakePod("c-0")
                 .with("CONFIGURATION", configuration)

@@ -9,6 +9,7 @@ import coterie.client.Coterie;
 import coterie.config.FileProblem;
 import coterie.security.Pem;
 import coterie.security.Secrets;
+import coterie.text.InvisibleCharacters;
 import java.io.IOException;
 import java.net.MalformedURLException;
 import java.net.URI;
@@ -81,7 +82,7 @@ public final class ClientOptions {
     /** Read only once, since the files may be pipes. */
     private @Nullable Credentials credentials;
 
-    private record Credentials(@Nullable String token, @Nullable SSLContext tls) {}
+    private record Credentials(String token, @Nullable SSLContext tls) {}
 
     public ApiClient client() {
         return new ApiClient(builder().build());
@@ -109,7 +110,7 @@ public final class ClientOptions {
                 credentials = readCredentials();
             }
             String token = credentials.token();
-            if (token != null && !token.isBlank()) {
+            if (!token.isEmpty()) {
                 builder.token(token);
             }
             SSLContext tls = credentials.tls();
@@ -125,9 +126,22 @@ public final class ClientOptions {
         Path caFile = ca != null || environmentCa == null ? ca : Path.of(environmentCa);
         return new Credentials(
                 tokenFile == null
-                        ? System.getenv("COTERIE_TOKEN")
+                        ? environmentToken()
                         : read(tokenFile, Secrets::read).lines().getFirst(),
                 caFile == null && cert == null && certKey == null ? null : tls(caFile));
+    }
+
+    private String environmentToken() {
+        String token = InvisibleCharacters.strip(System.getenv().getOrDefault("COTERIE_TOKEN", ""));
+        if (!token.matches("[!-~]*")) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    InvisibleCharacters.describe("COTERIE_TOKEN", token)
+                            .orElse(
+                                    "COTERIE_TOKEN must be one word of ASCII characters;"
+                                            + " give a UTF-16 file with --token-file"));
+        }
+        return token;
     }
 
     private SSLContext tls(@Nullable Path caFile) throws GeneralSecurityException {

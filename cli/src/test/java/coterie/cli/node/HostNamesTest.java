@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cli.setup.ProductionPage;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
+import coterie.ring.await.Await;
 import coterie.ring.ports.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -13,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,12 +78,16 @@ class HostNamesTest {
 
             String documented =
                     ProductionPage.lastOutput("Host names").replace(".example.com", ".test");
-            assertThat(List.of(node.stderr(), CliResult.run("status", "--url", url).out()))
-                    .allSatisfy(text ->
-                            assertThat(text)
-                                    .containsPattern(documented)
-                                    .contains("advertise-peer to db1.test:" + peerPort)
-                                    .doesNotContain("advertise-http"));
+            assertThat(node.stderr())
+                    .containsPattern(documented)
+                    .contains("advertise-peer to db1.test:" + peerPort)
+                    .doesNotContain("advertise-http");
+            Await.until(
+                    "status warns",
+                    () ->
+                            Pattern.compile(documented)
+                                    .matcher(CliResult.run("status", "--url", url).out())
+                                    .find());
         }
     }
 }

@@ -3,6 +3,7 @@ package coterie.cli.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.NodeUnderTest;
 import coterie.replication.transport.TestCertificateAuthority;
 import coterie.security.Pem;
 import coterie.security.Secrets;
@@ -11,6 +12,7 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,5 +102,19 @@ class InvisibleCharactersTest {
         assertThat(check("", "--root-token-file=" + file).err())
                 .contains(NO_BREAK_SPACE)
                 .doesNotContain(TOKEN);
+    }
+
+    @Test
+    @Tag("ci")
+    void oneInsideTheTokenVariableIsNamed() {
+        Map<String, String> variables = Map.of("COTERIE_TOKEN", TOKEN + "\r" + TOKEN);
+        try (NodeUnderTest command =
+                NodeUnderTest.start(
+                        dir, List.of(), variables, "status", "--url=http://127.0.0.1:1")) {
+            assertThat(command.exitStatus()).isEqualTo(2);
+            assertThat(command.stderr())
+                    .contains("COTERIE_TOKEN contains", "<U+000D")
+                    .doesNotContain(TOKEN);
+        }
     }
 }

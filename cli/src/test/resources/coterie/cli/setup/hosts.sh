@@ -64,7 +64,7 @@ destroy() {
 # Runs Prometheus with the manual's configuration, until it has scraped three nodes.
 scrape() (
     { echo 'global: {scrape_interval: 5s}'; sed "s,/etc/prometheus,$WORK/cluster/operator," scrape.yml; } >prometheus.yml
-    prometheus --storage.tsdb.path=tsdb "--web.listen-address=127.0.0.1:$PROMETHEUS_PORT" &
+    prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb "--web.listen-address=127.0.0.1:$PROMETHEUS_PORT" &
     trap 'kill $!' EXIT
     targets=
     until [[ $targets = *'"up"'*'"up"'*'"up"'* ]]; do

@@ -315,19 +315,19 @@ class ConsoleTest extends ConsoleFixture {
     @Test
     void everyViewLinksToTheWarningsThatDoNotChangeTheVerdict(@TempDir Path directory)
             throws IOException {
+        Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 db1.test");
         try (NodeUnderTest node =
                 NodeUnderTest.start(
                         directory,
-                        List.of("-XX:ActiveProcessorCount=2"),
+                        List.of("-Djdk.net.hosts.file=" + hosts),
                         "serve",
                         "--id=n1",
                         "--data=" + directory.resolve("n1"),
-                        "--storage.shards=8",
                         "--http=127.0.0.1:0",
-                        "--cluster=n1=127.0.0.1:" + TestPorts.next())) {
+                        "--cluster=n1=db1.test:" + TestPorts.next())) {
             browser.open(node.nextLine().substring("ready ".length()) + "/#keys");
             browser.press("1 warning");
-            browser.awaitText("n1 has 8 shards");
+            browser.awaitText("db1.test is the loopback address");
             browser.assertAccessible("warning");
             browser.open(cluster.url(0));
         }

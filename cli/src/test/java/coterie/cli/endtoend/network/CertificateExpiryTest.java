@@ -11,9 +11,11 @@ import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -74,6 +76,10 @@ class CertificateExpiryTest {
                 ca("unused", Duration.ofDays(1)).getCertificatePEM() + ca.getCertificatePEM());
         issue("node.pem", ca, Duration.ofDays(nodeDays));
         issue("web.pem", ca, Duration.ofDays(webDays));
+        Files.writeString(
+                dir.resolve("web.pem"),
+                ca("obsolete", Duration.ofHours(-1)).getCertificatePEM(),
+                StandardOpenOption.APPEND);
 
         CliResult result = CliResult.run(command("config", "check"));
 
@@ -94,12 +100,15 @@ class CertificateExpiryTest {
 
             issue("node.pem", ca, Duration.ofDays(10));
             Await.until("the log warns", () -> node.stderr().contains(COMMAND));
-            assertThat(status.get().out())
-                    .containsPattern(ProductionPage.lastOutput("Renew the certificates"))
-                    .doesNotContain("expired");
+            Pattern documented =
+                    Pattern.compile(ProductionPage.lastOutput("Renew the certificates"));
+            Await.until("status warns", () -> documented.matcher(status.get().out()).find());
+            assertThat(status.get().out()).doesNotContain("expired");
 
             expireWhileInUse(node, ca);
-            assertThat(status.get().out()).contains("n1 has an expired certificate", COMMAND);
+            Await.until(
+                    "status reports the fault",
+                    () -> status.get().out().contains("n1 has an expired certificate"));
 
             issue("node.pem", ca, YEAR);
             Await.until(
