@@ -26,10 +26,20 @@ public record CliResult(int status, String out, String err) {
     }
 
     /** Runs a command with its standard output redirected to the stream. */
-    public static synchronized CliResult runWithOutput(OutputStream outBytes, String... arguments) {
+    public static CliResult runWithOutput(OutputStream outBytes, String... arguments) {
+        return capture(outBytes, new ByteArrayOutputStream(), arguments);
+    }
+
+    /** Runs a command with both streams in {@link #out}, as a terminal shows them. */
+    public static CliResult runInterleaved(String... arguments) {
+        ByteArrayOutputStream both = new ByteArrayOutputStream();
+        return capture(both, both, arguments);
+    }
+
+    private static synchronized CliResult capture(
+            OutputStream outBytes, ByteArrayOutputStream errBytes, String... arguments) {
         PrintStream out = System.out;
         PrintStream err = System.err;
-        ByteArrayOutputStream errBytes = new ByteArrayOutputStream();
         System.setOut(new PrintStream(outBytes, true, StandardCharsets.UTF_8));
         System.setErr(new PrintStream(errBytes, true, StandardCharsets.UTF_8));
         try {

@@ -114,14 +114,17 @@ class DisasterDrillTest {
             process.terminate();
             assertThat(process.exitStatus()).isZero();
         }
-        String export = documented("failures.md", "recover --data DIR --export n2.agreement");
+        String export =
+                documented("failures.md", "recover --data /var/lib/coterie --export n2.agreement");
         run(onMachine(EAST + 1, export));
         run(onMachine(EAST + 2, export.replace("n2", "n3")));
         String recover =
                 onMachine(
                         EAST,
-                        documented("failures.md", "recover --data DIR --with n2.agreement --with …")
-                                .replace("…", "n3.agreement"));
+                        documented(
+                                        "failures.md",
+                                        "recover --data /var/lib/coterie --with n2.agreement")
+                                + " --with n3.agreement");
         CliResult plan = CliResult.run(recover.split(" ", -1));
         assertThat(plan.out() + plan.err()).contains("--confirm " + clusterId);
         run(recover + " --confirm " + clusterId);
@@ -133,7 +136,7 @@ class DisasterDrillTest {
 
     private String onMachine(int node, String command) {
         return command.replaceAll("n\\d\\.agreement", directory + "/$0")
-                .replace("DIR", cluster.dataDirectory(node).toString());
+                .replace("/var/lib/coterie", cluster.dataDirectory(node).toString());
     }
 
     private void removeHome() throws IOException {
@@ -141,8 +144,8 @@ class DisasterDrillTest {
         await("the loss is reported", () -> status(EAST).contains("too few replicas"));
         run(
                 EAST,
-                documented("failures.md", "accept-loss --epoch E")
-                        .replace("E", String.valueOf(cluster.client(EAST).status().epoch())));
+                documented("failures.md", "accept-loss --epoch 1000014")
+                        .replace("1000014", String.valueOf(cluster.client(EAST).status().epoch())));
         await("home is removed", () -> cluster.client(EAST).status().members().size() == 3);
         awaitSafe(EAST);
     }
