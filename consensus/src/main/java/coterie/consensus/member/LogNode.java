@@ -98,9 +98,17 @@ public final class LogNode implements ReplicatedLog {
     private void onOlderGeneration(NodeId from, LogMessage message, EffectsBuilder effects) {
         LogMessage reply =
                 message instanceof CatchUp
-                        ? new Install(participant.log().snapshot())
+                        ? new Install(snapshotFor(message.generation()))
                         : new Superseded(generation());
         effects.send(from, reply);
+    }
+
+    /**
+     * A member replaces its state with the snapshot, and serves from it. The stored one would take
+     * it back to before entries that it has applied. A joining node has applied none.
+     */
+    private Snapshot snapshotFor(Generation older) {
+        return older.equals(Generation.NONE) ? participant.log().snapshot() : snapshot();
     }
 
     /** Restarts from the snapshot. Promises and votes from the old generation do not carry over. */

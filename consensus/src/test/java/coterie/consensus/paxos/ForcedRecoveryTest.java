@@ -118,6 +118,22 @@ class ForcedRecoveryTest {
     }
 
     @Test
+    void aSurvivorKeepsItsCommandsWhileItAdoptsTheNewGeneration() {
+        SingleNodeFixture recovered =
+                new SingleNodeFixture(recovered(N1, ONE_ENTRY_LOG, ONE_ENTRY_LOG, N1));
+        SingleNodeFixture survivor = new SingleNodeFixture(ONE_ENTRY_LOG);
+
+        // Each fixture knows the other as n2.
+        survivor.receive(N2, new MemberMessage.Superseded(recovered.node.generation()));
+        recovered.receive(N2, survivor.sentTo(N2).getLast());
+        survivor.receive(N2, recovered.sentTo(N2).getLast());
+
+        assertThat(survivor.node.generation()).isEqualTo(recovered.node.generation());
+        assertThat(survivor.snapshot()).isEqualTo(Bytes.ofText(",x"));
+        assertThat(survivor.node.voters().nodes()).containsExactly(N1);
+    }
+
+    @Test
     void separateRecoveriesCreateDifferentGenerations() {
         Generation firstGeneration = recovered(N1, ONE_ENTRY_LOG, EMPTY_LOG, N1).generation();
         Generation secondGeneration = recovered(N2, ONE_ENTRY_LOG, EMPTY_LOG, N2).generation();
