@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
@@ -29,7 +30,9 @@ public final class FirstReleaseCluster {
             String text = Files.readString(label).replaceAll("(?m)^(takeover|checksum) .*\n", "");
             CRC32C checksum = new CRC32C();
             checksum.update(text.getBytes(StandardCharsets.UTF_8));
-            Files.writeString(label, text + "checksum %08x\n".formatted(checksum.getValue()));
+            Files.writeString(
+                    label,
+                    text + String.format(Locale.ROOT, "checksum %08x\n", checksum.getValue()));
         }
         return directory;
     }

@@ -34,11 +34,10 @@ public final class InvisibleCharacters {
 
     private static String name(MatchResult found) {
         int character = found.group().codePointAt(0);
-        return "<U+%04X %s>"
-                .formatted(
-                        character,
-                        Character.getName(character)
-                                .toLowerCase(Locale.ROOT)
-                                .replaceFirst(" \\(.*", ""));
+        return String.format(
+                Locale.ROOT,
+                "<U+%04X %s>",
+                character,
+                Character.getName(character).toLowerCase(Locale.ROOT).replaceFirst(" \\(.*", ""));
     }
 }
