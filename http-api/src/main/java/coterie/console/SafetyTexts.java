@@ -88,8 +88,8 @@ final class SafetyTexts {
                     text(
                             "%s has lost data to corruption, and 'coterie status' names it. Its"
                                     + " reads fail, and ring changes and a raise of its bucket's n"
-                                    + " wait for it. Write it again,"
-                                    + " or see 'coterie accept-loss --help'.",
+                                    + " wait for it. Restore it from a backup, or give it up with"
+                                    + " 'coterie accept-loss'. See docs/failures.md#lost-keys-and-ranges.",
                             name);
             case CORRUPT_ROWS ->
                     text(

@@ -147,7 +147,9 @@ public final class ScrubCommand implements Subcommand {
     }
 
     private static String describe(Losses lost) {
-        return "has lost " + lost.describe() + " to corruption; see 'coterie accept-loss --help'";
+        return "has lost "
+                + lost.describe()
+                + " to corruption; see docs/failures.md#lost-keys-and-ranges";
     }
 
     private static @Nullable NodeDocument fetch(ApiClient node) {

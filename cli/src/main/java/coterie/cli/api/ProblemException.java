@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import coterie.client.internal.ProblemCodes;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +73,14 @@ public final class ProblemException extends RuntimeException {
         return document.path("upgradePending").asBoolean()
                 || (hasCode("not-ready") && document.path("detail").asText().contains("upgrade"))
                 || document.path("message").asText().contains("once the upgrade is final");
+    }
+
+    /** The distinct states of the replicas in a quorum failure. */
+    public Set<String> replicaStates() {
+        return document.path("replicas")
+                .valueStream()
+                .map(JsonNode::asText)
+                .collect(Collectors.toSet());
     }
 
     public boolean isAccessDenied() {

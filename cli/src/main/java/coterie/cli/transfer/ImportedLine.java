@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings) {
 
+    private static final String DATA_LOST = "data-lost";
     private static final int MAX_MERGE_ATTEMPTS = 12;
     private static final long FIRST_MERGE_PAUSE_NANOS = 5_000_000;
 
@@ -138,6 +140,18 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                     client.request("GET", path, headers, null).requireSuccessOrNotFound();
             warnIfPartial(response.isPartial());
             return response;
+        }
+
+        /** Whether a read has failed on a lost key, of which no primary can still have a value. */
+        boolean isLost(String path, ProblemException failure) {
+            if (!failure.replicaStates().contains(DATA_LOST)) {
+                return false;
+            }
+            Map<String, String> headers = new LinkedHashMap<>(readHeaders);
+            headers.putAll(Map.of("Coterie-R", "all", "Coterie-Quorum", "strict"));
+            Set<String> states =
+                    ProblemException.of(client.request("GET", path, headers, null)).replicaStates();
+            return states.contains(DATA_LOST) && Set.of(DATA_LOST, "ok").containsAll(states);
         }
 
         void warnIfPartial(boolean isPartial) {
@@ -282,8 +296,20 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
             String path,
             Map<String, String> writeContexts,
             @Nullable ProblemException rejection) {
-        ApiClient.ApiResponse current = target.read(path, writeContexts.get(path));
         List<ExportLine.ImportValue> values = valuesFor(target);
+        ApiClient.ApiResponse current;
+        boolean isLost = false;
+        try {
+            current = target.read(path, writeContexts.get(path));
+        } catch (ProblemException e) {
+            isLost =
+                    values.stream().anyMatch(value -> value.bytes() != null)
+                            && target.isLost(path, e);
+            if (!isLost) {
+                throw e;
+            }
+            current = new ApiClient.ApiResponse(404, null, null, null, null, new byte[0]);
+        }
         if (isAlreadyStored(target, current.status(), current.body(), values)) {
             return false;
         }
@@ -299,6 +325,9 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                 rejection == null
                         ? WholeKeyImport.obstacle(values, existing)
                         : rejection.getMessage();
+        if (isLost && hasMap()) {
+            obstacle = "conflict: the key is a lost map";
+        }
         if (obstacle != null && !isExported()) {
             throw new ProblemException(obstacle + "; delete it before the import");
         }

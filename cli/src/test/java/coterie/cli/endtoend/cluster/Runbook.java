@@ -8,6 +8,7 @@ import coterie.cli.testkit.NodeUnderTest;
 import coterie.manual.ManualPage;
 import coterie.ring.await.Await;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -42,7 +43,7 @@ final class Runbook implements AutoCloseable {
                     "\\b[0-9a-f]{16}\\b|(?<=epoch )\\d+|[\\d.]+ (bytes|[KM]iB)|\\d+(?= rows| repaired)");
 
     private static final Pattern FILE =
-            Pattern.compile("/backups/.*|/mnt/.*|dump.*|n\\d\\.(agreement|zip)");
+            Pattern.compile("/backups/.*|/mnt/.*|dump.*|.*jsonl|n\\d\\.(agreement|zip)");
 
     private record Example(String command, String output) {}
 
@@ -184,12 +185,27 @@ final class Runbook implements AutoCloseable {
         return execute(node, command).assertSuccess().strip();
     }
 
-    private CliResult execute(int node, String command) {
+    CliResult execute(int node, String command) {
         boolean needsUrl = !command.matches("(bootstrap|recover|restore) .*|.* --url .*");
+        String[] redirection = command.split(" >", 2);
+        if (redirection.length == 2) {
+            return executeInto(file(redirection[1]), node, redirection[0]);
+        }
         CliResult result =
                 CliResult.runInterleaved(
                         arguments(node, needsUrl ? command + " --url http://" + http(1) : command));
         lastOutput = asInManual(node, result.out());
+        return result;
+    }
+
+    private CliResult executeInto(Path file, int node, String command) {
+        CliResult result = CliResult.run(arguments(node, command + " --url http://" + http(1)));
+        try {
+            Files.writeString(file, result.out());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        lastOutput = asInManual(node, result.err());
         return result;
     }
 

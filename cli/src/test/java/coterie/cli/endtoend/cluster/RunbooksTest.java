@@ -42,6 +42,8 @@ class RunbooksTest {
         book.bootstrap(3);
         book.run("put carts ann green-tea --w all");
         book.run("put carts bob brown-rice --w all");
+        book.run("update shop map --add items=black-beans --increment visits=3 --w all");
+        book.run("put shop value red-lentils --content-type text/csv --w all");
         crashANode();
         Files.createDirectory(book.file("/backups"));
         book.run("backup-all /backups/monday");
@@ -84,10 +86,34 @@ class RunbooksTest {
         book.awaitStatus();
         assertThat(book.api().get("/v1/kv/carts/bob").body()).asString().contains("data-lost");
         book.check("restore-all");
-        book.check("get");
-        book.check("put");
+        book.check("export");
+        book.check("import");
         book.awaitStatus();
         assertThat(book.run("get carts bob")).isEqualTo("brown-rice");
+        restoreALostMapAndValue();
+    }
+
+    private void restoreALostMapAndValue() throws IOException {
+
+        String map = book.run("get shop map");
+        book.run("export shop --prefix value >value.jsonl");
+        corrupt("black-beans", 1, 2, 3);
+        corrupt("red-lentils", 1, 2, 3);
+        for (String key : List.of("map", "value")) {
+            Await.until(
+                    key + " is lost", () -> book.api().get("/v1/kv/shop/" + key).status() == 503);
+        }
+
+        book.stop(3);
+        assertThat(book.execute(1, "import shop value.jsonl").status())
+                .as("a primary that is down may have a newer value")
+                .isOne();
+        book.start(3);
+        book.run("restore-all /backups/monday --bucket shop --only-missing");
+
+        book.awaitSafe();
+        assertThat(book.run("get shop map")).isEqualTo(map);
+        assertThat(book.api().get("/v1/kv/shop/value").contentType()).isEqualTo("text/csv");
     }
 
     private void loseARange() throws IOException {
