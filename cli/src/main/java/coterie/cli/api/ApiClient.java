@@ -448,7 +448,7 @@ public final class ApiClient {
         JsonNode properties = bucketProperties(bucket, headers);
         int n = properties.path("n").asInt();
         int w = quorumSize(properties.path("w"), n);
-        if (quorumSize(properties.path("r"), n) + w > n) {
+        if (quorumsOverlap(properties)) {
             // A node caps the bucket's r at the number of members, but rejects such a header.
             int r = properties.path("r").asInt();
             return r > 1
@@ -462,6 +462,12 @@ public final class ApiClient {
         // Unlike a number, "quorum" and "all" are also valid
         // when the cluster has fewer than N members.
         return 2 * w >= n ? "quorum" : "all";
+    }
+
+    /** Whether a bucket with these properties has R + W > N. */
+    public static boolean quorumsOverlap(JsonNode properties) {
+        int n = properties.path("n").asInt();
+        return quorumSize(properties.path("r"), n) + quorumSize(properties.path("w"), n) > n;
     }
 
     private static int quorumSize(JsonNode count, int n) {

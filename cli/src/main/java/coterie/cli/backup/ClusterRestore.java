@@ -148,7 +148,8 @@ final class ClusterRestore {
                     "not-restored: nothing was changed, because of these targets:\n  "
                             + String.join("\n  ", obstacles)
                             + "\nTo restore beside existing data, use --as with --bucket or --table."
-                            + "\nTo add to it, or to continue another machine's restore, use --only-missing.");
+                            + "\nTo add to it, or to continue another machine's restore, use --only-missing."
+                            + " Keys that were deleted since the backup then come back.");
         }
     }
 

@@ -71,7 +71,8 @@ public final class RestoreAllCommand implements Subcommand {
     @Option(
             names = "--only-missing",
             description =
-                    "add the keys and items that are missing, and keep all others; this also"
+                    "add the keys and items that are missing, including lost and deleted ones,"
+                            + " and keep all others; this also"
                             + " continues a restore that another machine began")
     private boolean addsOnlyMissing;
 

@@ -18,7 +18,8 @@ import picocli.CommandLine.Parameters;
         name = "bucket",
         description = {
             "Shows or changes the properties of a bucket.",
-            "Each option changes one property, and the others keep their values. It prints all of them as JSON."
+            "Each option changes one property, and the others keep their values. It prints all of them as JSON.",
+            "A change of n ends in the background; wait for it with 'status --wait-safe 10m'."
         },
         footer = "coterie bucket sessions --ttl 1h30m --overwrite true",
         mixinStandardHelpOptions = true)
@@ -100,6 +101,12 @@ public final class BucketCommand implements Subcommand {
                         ? api.bucketProperties(bucket)
                         : new PropertyRequests(api, timeout.headers())
                                 .patch(bucket, patch, forgetsEarlierN);
+        if (n != null && r == null && w == null && !ApiClient.quorumsOverlap(properties)) {
+            System.err.println(
+                    "coterie: warning: r + w does not exceed n, so reads of '"
+                            + bucket
+                            + "' can be stale; '--r quorum --w quorum' overlap at every n");
+        }
         try (StandardOutput console = new StandardOutput()) {
             console.line(properties.toString());
         }

@@ -17,7 +17,10 @@ import picocli.CommandLine.Mixin;
 
 @Command(
         name = "delete",
-        description = "Deletes a key. It succeeds whether or not the key exists.",
+        description = {
+            "Deletes a key. It succeeds whether or not the key exists.",
+            "If it warns that earlier values may survive, repeat it once the cluster is safe."
+        },
         footer = "coterie delete cities zurich",
         modelTransformer = HiddenOptions.IfAbsent.class,
         mixinStandardHelpOptions = true)

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
             "Nothing else changes unless strong keys have lost most replicas. They continue from the"
                     + " newest remaining copy. Their last writes may be lost,"
                     + " recent transactions may be partially applied, and locks may be granted again."
-                    + " DynamoDB indexes are rebuilt, and change feeds start again. Every"
+                    + " DynamoDB indexes are rebuilt, and change feeds start again. For strong keys, every"
                     + " member must be running, with an empty data directory if necessary, or be in the"
                     + " process of removal."
         },

@@ -70,7 +70,8 @@ final class FailureMapper {
         Problem problem = problem(reported, isWrite);
         return reported instanceof Failure.QuorumNotMet
                 ? problem.withAdvice(
-                        "a session requires a majority of the key's primaries: retry without"
+                        "a session requires a majority of the key's primaries: try another node."
+                                + " To give up the session, retry without"
                                 + " Coterie-Consistency to allow fallback nodes, and send"
                                 + " Coterie-Context to avoid older values of this key")
                 : problem;
@@ -116,8 +117,8 @@ final class FailureMapper {
                         .collect(Collectors.joining(", "));
         if (notMet.hasLostData()) {
             return causes
-                    + ", and no replica supplied it: write or delete a lost key, or run"
-                    + " 'coterie accept-loss'";
+                    + ", and no replica supplied it: restore, write or delete a lost key,"
+                    + " or run 'coterie accept-loss'";
         }
         if (causes.isEmpty() && notMet.received() >= notMet.required()) {
             return "enough replicas responded, but they lack a write that the context names, or"

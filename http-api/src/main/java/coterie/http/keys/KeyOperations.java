@@ -233,7 +233,9 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
     Problem problem(Key key, RequestHeaders options, Failure failure, boolean isWrite) {
         if (!options.isSession()) {
             Problem problem = FailureMapper.problem(failure, isWrite);
-            return failure instanceof Failure.QuorumNotMet notMet && notMet.required() > 1
+            return failure instanceof Failure.QuorumNotMet notMet
+                            && notMet.required() > 1
+                            && !notMet.hasLostData()
                     ? problem.withAdvice("a lower " + (isWrite ? "W" : "R") + " may succeed")
                     : problem;
         }

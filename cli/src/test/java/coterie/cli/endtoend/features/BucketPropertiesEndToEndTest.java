@@ -112,4 +112,15 @@ class BucketPropertiesEndToEndTest {
                             assertThat(result.err()).contains("the wait of 100ms ran out"));
         }
     }
+
+    @Test
+    void aChangeOfNWarnsIfFixedQuorumsNoLongerOverlap(@TempDir Path data) throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(data, 1, new SettingSources()).awaitClusterId()) {
+            assertThat(cluster.run(0, "bucket", "b", "--n=4").err()).isEmpty();
+            assertThat(cluster.run(0, "bucket", "b", "--r=2", "--w=2").err()).isEmpty();
+            assertThat(cluster.run(0, "bucket", "b", "--n=3").err()).isEmpty();
+            assertThat(cluster.run(0, "bucket", "b", "--n=4").err()).contains("can be stale");
+        }
+    }
 }
