@@ -315,7 +315,7 @@ public record Scenario(
         return with(churn.atLeast(oldest));
     }
 
-    private Scenario with(MembershipChurn newChurn) {
+    Scenario with(MembershipChurn newChurn) {
         return new Scenario(
                 seed,
                 ring,

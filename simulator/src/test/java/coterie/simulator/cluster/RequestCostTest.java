@@ -224,7 +224,7 @@ class RequestCostTest implements Interceptor {
         int read = place < N ? R - 1 : R;
         boolean isSession = request.kind() == Quorum.Kind.SESSION;
         return switch (request.type()) {
-            case GET, RANGE, STRONG_GET, STRONG_RANGE -> read;
+            case GET, OVERLAPPING_GET, RANGE, STRONG_GET, STRONG_RANGE -> read;
             case RESTORE, STRONG_PUT, STRONG_PUT_WITH_ID, STRONG_DELETE -> write;
             case PUT, PUT_TO_ONE -> write + (isSession ? read : 0);
             case DELETE, OVERWRITE, TOUCH -> read + write;

@@ -71,6 +71,8 @@ final class SteadyLoad {
         STRONG_LIST,
         STRONG_RANGE,
         // The rest are sent only on demand.
+        /** The read of an absent key with which a client begins a write. */
+        OVERLAPPING_GET,
         OVERWRITE,
         TOUCH,
         INCREMENT,
@@ -249,10 +251,8 @@ final class SteadyLoad {
         Key key = request.key();
         List<MapEntry> element = List.of(MapEntry.element("s", "e"));
         switch (request.type()) {
-            case GET ->
-                    ordinary.get(
-                            new GetRequest(key, null, null, null, request.kind(), TIMEOUT_NANOS),
-                            listener::accept);
+            case GET -> ordinary.get(read(request), listener::accept);
+            case OVERLAPPING_GET -> ordinary.get(read(request).overlapping(), listener::accept);
             case OVERWRITE ->
                     ordinary.put(
                             write(request, new KeyWrite.Store(VALUE)).withOverwrite(true),
@@ -288,6 +288,10 @@ final class SteadyLoad {
             case STRONG_LIST -> strong.listStrong(listingAfter(key), listener::accept);
             case STRONG_RANGE -> strong.rangeStrong(rangeFrom(key), listener::accept);
         }
+    }
+
+    private static GetRequest read(Request request) {
+        return new GetRequest(request.key(), null, null, null, request.kind(), TIMEOUT_NANOS);
     }
 
     private static PutRequest write(Request request, KeyWrite action) {

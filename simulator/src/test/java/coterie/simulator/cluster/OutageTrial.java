@@ -1,0 +1,235 @@
+package coterie.simulator.cluster;
+
+import static coterie.simulator.cluster.Scenario.MILLIS;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.Node;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.testkit.VersionPlan;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.simulator.cluster.SteadyLoad.Request;
+import coterie.simulator.cluster.SteadyLoad.Sample;
+import coterie.simulator.cluster.SteadyLoad.Type;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Brings a cluster into a {@link Situation}, and then sends the requests of all rows at the same
+ * instant. Each row has keys of its own, which were written while the cluster was healthy.
+ */
+final class OutageTrial implements Interceptor {
+
+    private static final int N = 3;
+    private static final int EARLIER_N = 2;
+
+    /** Longer than a ring lease, an election and the failure detector need. */
+    private static final long DOWN_MILLIS = 20_000;
+
+    /** The node is then unresponsive, but gossip has not declared it dead. */
+    private static final long FROZEN_MILLIS = 1_000;
+
+    private static final List<Type> BATCH =
+            List.of(Type.GET, Type.OVERWRITE, Type.DELETE, Type.INCREMENT);
+
+    enum Situation {
+        HEALTHY("healthy", 0),
+        ONE_DOWN("one down", 1),
+        ONE_FROZEN("one frozen", 1),
+        TWO_DOWN("two down", 2),
+        CHANGE_OF_N("down, new n", 1),
+        HELD_UPGRADE("down, held", 1),
+        HELD_CHANGE_OF_N("down, held, new n", 1);
+
+        final String title;
+        final int faultyNodes;
+
+        Situation(String title, int faultyNodes) {
+            this.title = title;
+            this.faultyNodes = faultyNodes;
+        }
+
+        boolean changesN() {
+            return this == CHANGE_OF_N || this == HELD_CHANGE_OF_N;
+        }
+
+        VersionPlan versions() {
+            return this == HELD_UPGRADE || this == HELD_CHANGE_OF_N
+                    ? new VersionPlan(ClusterVersion.V0_6, false)
+                    : VersionPlan.LATEST;
+        }
+    }
+
+    record Setting(Quorum.Kind kind, int r, int w) {
+        String bucket() {
+            return "b" + kind.ordinal() + r + w;
+        }
+
+        BucketProperties properties(int n) {
+            return new BucketProperties(
+                    n,
+                    new ReplicaCount.Exactly(Math.min(r, n)),
+                    new ReplicaCount.Exactly(Math.min(w, n)),
+                    kind == Quorum.Kind.SESSION ? Quorum.Kind.SLOPPY : kind,
+                    BucketProperties.Conflict.SIBLINGS);
+        }
+    }
+
+    /** A row with several types is a batch. */
+    record Row(Setting setting, String name, List<Type> types) {
+        static Row batch(Setting setting) {
+            return new Row(setting, "batch", BATCH);
+        }
+    }
+
+    private final Situation situation;
+    private final SimulatedCluster cluster;
+    private final SteadyLoad load;
+    private final List<NodeId> faulty;
+    private int keyCount;
+
+    OutageTrial(int nodes, Situation situation) {
+        SplittableRandom random = new SplittableRandom(1);
+        Scenario scenario =
+                SickNodeCheck.scenario(1, nodes, LatencyModel.STEADY, PlantedFault.NONE)
+                        .with(MembershipChurn.fixedRing(situation.versions()));
+        this.situation = situation;
+        this.cluster = SickNodeCheck.startCluster(scenario, random, this);
+        this.load = new SteadyLoad(cluster, random, cluster::processes);
+        this.faulty = cluster.nodes().subList(0, situation.faultyNodes);
+    }
+
+    @Override
+    public boolean isCheckedByTest(Key key) {
+        return true;
+    }
+
+    Map<Row, List<Sample>> run(List<Row> rows) {
+        List<Setting> settings = rows.stream().map(Row::setting).distinct().toList();
+        load.initializeStrongKeys();
+        setN(settings, situation.changesN() ? EARLIER_N : N);
+        Map<Row, List<Request>> requests = new LinkedHashMap<>();
+        rows.forEach(row -> requests.put(row, requestsOf(row)));
+        requests.values().forEach(each -> each.forEach(load::prepare));
+        advance(SteadyLoad.TIMEOUT_NANOS / MILLIS);
+        assertThat(load.failedPreparations()).isEmpty();
+
+        beginSituation(settings);
+        Map<Row, List<Sample>> samples = new LinkedHashMap<>();
+        requests.forEach((row, each) -> samples.put(row, send(each)));
+        advance(2 * SteadyLoad.TIMEOUT_NANOS / MILLIS);
+        requests.forEach((row, each) -> assertThat(samples.get(row)).hasSameSizeAs(each));
+        assertThat(cluster.violations().toList()).isEmpty();
+        return samples;
+    }
+
+    private void beginSituation(List<Setting> settings) {
+        if (situation == Situation.ONE_FROZEN) {
+            cluster.machine(faulty.getFirst()).process().suspend(60_000 * MILLIS);
+            sendOtherTraffic();
+            advance(FROZEN_MILLIS);
+            return;
+        }
+        faulty.forEach(node -> cluster.machine(node).crash());
+        advance(DOWN_MILLIS);
+        if (situation.changesN()) {
+            setN(settings, N);
+        }
+    }
+
+    /** A shard learns that a peer is unresponsive only from its own requests. */
+    private void sendOtherTraffic() {
+        for (PartitionId partition : cluster.partitioner().all()) {
+            Key key = newKey("other", each -> cluster.partitioner().of(each).equals(partition));
+            GetRequest read = new GetRequest(key, null, null, ReplicaCount.Symbolic.ALL, Quorum.Kind.STRICT, SteadyLoad.TIMEOUT_NANOS);
+            for (NodeId node : healthyNodes()) {
+                cluster.machine(node).process().node().ordinaryKeys().get(read, _ -> {});
+            }
+        }
+    }
+
+    private void setN(List<Setting> settings, int n) {
+        Node node = cluster.machine(healthyNodes().getFirst()).process().node();
+        for (Setting setting : settings) {
+            List<ProposalResult> results = new ArrayList<>();
+            node.changeBucket(
+                    new Command.SetBucket(setting.bucket(), setting.properties(n)),
+                    SteadyLoad.TIMEOUT_NANOS,
+                    (result, _) -> results.add(result));
+            while (results.isEmpty()) {
+                advance(10);
+            }
+            assertThat(results).singleElement().isInstanceOf(ProposalResult.Committed.class);
+            assertThat(node.metadata().bucket(setting.bucket()).earlierN().values().contains(EARLIER_N))
+                    .isEqualTo(situation.changesN() && n == N);
+        }
+    }
+
+    private List<Request> requestsOf(Row row) {
+        String bucket = row.setting.bucket();
+        Quorum.Kind kind = row.setting.kind();
+        if (row.types.size() == 1) {
+            Key key = newKey(bucket, each -> cluster.primaries(each, EARLIER_N).containsAll(faulty));
+            NodeId through =
+                    cluster.primaries(key, N).stream()
+                            .filter(healthyNodes()::contains)
+                            .findFirst()
+                            .orElseThrow();
+            return List.of(new Request(row.types.getFirst(), kind, key, through, 0));
+        }
+        List<Request> batch = new ArrayList<>();
+        for (PartitionId partition : cluster.partitioner().all()) {
+            for (Type type : row.types) {
+                Key key = newKey(bucket, each -> cluster.partitioner().of(each).equals(partition));
+                batch.add(new Request(type, kind, key, healthyNodes().getLast(), 0));
+            }
+        }
+        return batch;
+    }
+
+    private Key newKey(String bucket, Predicate<Key> isSuitable) {
+        return Stream.generate(() -> Key.of(bucket, ("k" + keyCount++).getBytes(UTF_8)))
+                .limit(10_000)
+                .filter(isSuitable)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** The samples arrive as time advances. Their times count from now. */
+    private List<Sample> send(List<Request> requests) {
+        long startNanos = cluster.scheduler().now();
+        List<Sample> samples = new ArrayList<>();
+        for (Request request : requests) {
+            load.send(
+                    request,
+                    outcome ->
+                            samples.add(
+                                    new Sample(
+                                            request,
+                                            cluster.scheduler().now() - startNanos,
+                                            outcome)));
+        }
+        return samples;
+    }
+
+    private List<NodeId> healthyNodes() {
+        return cluster.nodes().stream().filter(node -> !faulty.contains(node)).toList();
+    }
+
+    private void advance(long millis) {
+        cluster.scheduler().time().advanceMillis(millis);
+    }
+}

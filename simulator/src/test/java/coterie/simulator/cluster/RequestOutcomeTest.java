@@ -1,0 +1,141 @@
+package coterie.simulator.cluster;
+
+import static coterie.simulator.cluster.Scenario.MILLIS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.WriteOutcome;
+import coterie.ring.golden.Golden;
+import coterie.simulator.cluster.OutageTrial.Row;
+import coterie.simulator.cluster.OutageTrial.Setting;
+import coterie.simulator.cluster.OutageTrial.Situation;
+import coterie.simulator.cluster.SteadyLoad.Sample;
+import coterie.simulator.cluster.SteadyLoad.Type;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Pins what each request does in each situation, so that a worse outcome is never an accident. */
+class RequestOutcomeTest {
+
+    private static final String LEGEND =
+            """
+            What each request does at N = 3. RequestOutcomeTest generates this table, and fails if a cell changes.
+            Users rely on every cell: one that gets an error or a longer wait breaks their programs.
+
+            Rows     The bucket's quorum, r and w, and a request with a timeout of 5 s. "local" equals "strict".
+                     A single request is for a key whose primaries include the faulty nodes, and goes to a healthy primary.
+                     "first read" is the Coterie-Overlap read of an absent key, with which a client begins a write.
+                     "batch" is what POST /v1/batch starts on one healthy node: a read, an overwrite, a delete and a map
+                     update in every partition. Its cell has the worst outcome and the longest wait.
+            Columns  down     for 20 s, which is longer than a ring lease. All nodes are voters.
+                     frozen   for 1 s, with its connections open.
+                     new n    n was raised from 2 to 3 while the node was down. It was one of the two earlier replicas.
+                     held     the cluster is held at version 0.6.
+            Cells    ok, partial, or the code of the error. The response takes at most 0.1 s, unless a mark follows:
+                     + up to 1 s, ++ up to 3 s, +++ longer.
+            """;
+
+    /** From best to worst. */
+    private static final List<String> OUTCOMES =
+            List.of("ok", "partial", "not-ready", "quorum-not-met");
+
+    @Test
+    void everyRequestDoesWhatTheTableSays() throws IOException {
+        StringBuilder table = new StringBuilder(LEGEND);
+        for (int nodes = 3; nodes <= 5; nodes++) {
+            table.append('\n').append(section(nodes));
+        }
+        Golden.check(getClass(), "request-outcomes.txt", table.toString());
+    }
+
+    private static String section(int nodes) {
+        Map<Row, List<String>> cells = new LinkedHashMap<>();
+        for (Situation situation : Situation.values()) {
+            new OutageTrial(nodes, situation)
+                    .run(rows())
+                    .forEach((row, samples) ->
+                            cells.computeIfAbsent(row, _ -> new ArrayList<>()).add(cell(samples)));
+        }
+        StringBuilder text = new StringBuilder();
+        text.append(
+                line(nodes + " nodes", Stream.of(Situation.values()).map(s -> s.title).toList()));
+        cells.forEach((row, values) -> {
+            Setting setting = row.setting();
+            if (setting.kind() == Quorum.Kind.LOCAL) {
+                Setting strict = new Setting(Quorum.Kind.STRICT, setting.r(), setting.w());
+                assertThat(values)
+                        .as("%s on %s nodes", row, nodes)
+                        .isEqualTo(cells.get(new Row(strict, row.name(), row.types())));
+            } else {
+                String kind = setting.kind().name().toLowerCase(Locale.ROOT);
+                text.append(
+                        line(
+                                "%s r%s w%s %s".formatted(kind, setting.r(), setting.w(), row.name()),
+                                values));
+            }
+        });
+        return text.toString();
+    }
+
+    private static List<Row> rows() {
+        List<Setting> settings = new ArrayList<>();
+        for (Quorum.Kind kind : List.of(Quorum.Kind.SLOPPY, Quorum.Kind.STRICT, Quorum.Kind.LOCAL)) {
+            for (int r = 1; r <= 3; r++) {
+                for (int w = 1; w <= 3; w++) {
+                    settings.add(new Setting(kind, r, w));
+                }
+            }
+        }
+        settings.add(new Setting(Quorum.Kind.SESSION, 2, 2));
+        return settings.stream()
+                .flatMap(setting ->
+                        Stream.of(
+                                new Row(setting, "read", List.of(Type.GET)),
+                                new Row(setting, "first read", List.of(Type.OVERLAPPING_GET)),
+                                new Row(setting, "put", List.of(Type.PUT)),
+                                new Row(setting, "overwrite", List.of(Type.OVERWRITE)),
+                                new Row(setting, "delete", List.of(Type.DELETE)),
+                                new Row(setting, "map update", List.of(Type.INCREMENT)),
+                                new Row(setting, "map removal", List.of(Type.MAP_REMOVE)),
+                                Row.batch(setting)))
+                .toList();
+    }
+
+    private static String line(String label, List<String> cells) {
+        String columns = cells.stream().map("%-19s"::formatted).collect(Collectors.joining());
+        return "%-27s%s".formatted(label, columns).stripTrailing() + "\n";
+    }
+
+    private static String cell(List<Sample> samples) {
+        int worst =
+                samples.stream()
+                        .mapToInt(sample -> OUTCOMES.indexOf(outcome(sample)))
+                        .max()
+                        .orElseThrow();
+        long nanos = samples.stream().mapToLong(Sample::latencyNanos).max().orElseThrow();
+        long marks = Stream.of(100, 1_000, 3_000).filter(limit -> nanos > limit * MILLIS).count();
+        return OUTCOMES.get(worst) + (marks > 0 ? " " : "") + "+".repeat((int) marks);
+    }
+
+    /** The codes are those of the HTTP API, which reports a session's missing lease as a quorum. */
+    private static String outcome(Sample sample) {
+        return switch (sample.outcome()) {
+            case ReadOutcome.Read read -> read.isPartial() ? "partial" : "ok";
+            case WriteOutcome.Written written -> written.isPartial() ? "partial" : "ok";
+            case Failure.QuorumNotMet _ -> "quorum-not-met";
+            case Failure.NoLease _ when sample.request().kind() == Quorum.Kind.SESSION ->
+                    "quorum-not-met";
+            case Failure.NoLease _, Failure.NotReady _ -> "not-ready";
+            case null, default -> throw new AssertionError("unexpected outcome: " + sample);
+        };
+    }
+}
