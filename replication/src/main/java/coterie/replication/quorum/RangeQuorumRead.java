@@ -154,7 +154,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
         boolean wouldBePartial =
                 Objects.equals(request.n(), source.otherN())
                         || round.expectedNodes().contains(node);
-        if (mayLeave(isStalled, wouldBePartial)) {
+        if (mayLeave(node, isStalled, wouldBePartial)) {
             awaited.remove(node);
             compareIfReady();
         }

@@ -78,7 +78,7 @@ record ReadPolicy(
                                         ? !round.isComplete()
                                         : doubtsAbsence && awaitsPrimary(round);
                     };
-            if (mayLearnMore || (expectsMore && awaitsExpectedNode(round, replies))) {
+            if (mayLearnMore || (expectsMore && awaitsExpectedNode(round))) {
                 return Verdict.WAIT;
             }
         }
@@ -141,18 +141,13 @@ record ReadPolicy(
     }
 
     /**
-     * A read that has its own quorum gives a frozen node only the fallback delay, unless it would
-     * otherwise report the key as absent.
+     * An optional reply is awaited only from a responsive node. For a write's read, the first R
+     * primaries are not optional, because clients treat a write without them as an error.
      */
-    private boolean awaitsExpectedNode(Round round, ReadReplies replies) {
+    private boolean awaitsExpectedNode(Round round) {
+        boolean isOptional = purpose.needsQuorum() || round.hasEnoughPrimaries();
         for (NodeId node : round.expectedNodes()) {
-            boolean isDispensable =
-                    round.stateOf(node) == ReplicaState.TIMEOUT
-                            && !isResponsive.test(node)
-                            && round.hasEnoughPrimaries()
-                            && !(purpose == ReadPurpose.RETURN
-                                    && replies.merged().context().isEmpty());
-            if (isReachable.test(node) && !isDispensable) {
+            if (isReachable.test(node) && (!isOptional || isResponsive.test(node))) {
                 return true;
             }
         }

@@ -60,8 +60,9 @@ abstract class ScanOperation<T> extends Operation<T> {
     }
 
     /** Whether to stop waiting for a replica that the scan can succeed without. */
-    final boolean mayLeave(boolean isStalled, boolean wouldBePartial) {
-        return (isStalled && !wouldBePartial)
+    final boolean mayLeave(NodeId node, boolean isStalled, boolean wouldBePartial) {
+        return !shard().isResponsive(node)
+                || (isStalled && !wouldBePartial)
                 || shard().environment().nanos() - startNanos
                         >= (isStalled ? stalledWaitNanos : maxWaitNanos);
     }

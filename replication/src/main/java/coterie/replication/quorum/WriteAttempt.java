@@ -164,6 +164,7 @@ final class WriteAttempt {
         } else if (isUnread && update.expiresAtMillis().isPresent()) {
             readMajority(
                     ReadPurpose.REPLACE_MARKERS,
+                    needsMajority(),
                     markers -> ifStillPrimary(() -> writeMap(update, markers)));
         } else {
             writeMap(update, Siblings.NONE);
@@ -197,7 +198,8 @@ final class WriteAttempt {
                         key,
                         local -> {
                             if (local.siblings().context().isEmpty()) {
-                                readMajority(ReadPurpose.MERGE, onFound);
+                                // Until the upgrade is final, no write needs the earlier replicas.
+                                readMajority(ReadPurpose.MERGE, needsMajority() && rules().changesEnd(), onFound);
                             } else {
                                 onFound.accept(local.siblings());
                             }
@@ -293,12 +295,15 @@ final class WriteAttempt {
             listener.onEnded(DAMAGED);
             return;
         }
-        readMajority(ReadPurpose.MERGE, this::restartWith);
+        readMajority(ReadPurpose.MERGE, needsMajority(), this::restartWith);
+    }
+
+    private boolean needsMajority() {
+        return quorum.resolve(rules().memberCount()).isStrictMajority();
     }
 
     /** A write that needs no majority itself continues with fewer replies. */
-    private void readMajority(ReadPurpose purpose, Consumer<Siblings> next) {
-        boolean needsMajority = quorum.resolve(rules().memberCount()).isStrictMajority();
+    private void readMajority(ReadPurpose purpose, boolean needsMajority, Consumer<Siblings> next) {
         long timeoutNanos =
                 needsMajority ? remainingNanos() : PeerMonitor.fallbackDelayNanos(remainingNanos());
         coordinator.read(
