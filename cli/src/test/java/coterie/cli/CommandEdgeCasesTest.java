@@ -367,6 +367,7 @@ class CommandEdgeCasesTest {
     @Order(Integer.MAX_VALUE)
     void commandsCompletePartiallyAndReportOmissionsWhenMemberIsDown() {
         setProperties("weak", "{\"w\":1}");
+        setProperties("wide", "{\"n\":5}");
         run("put", "weak", "k", "v", "--w=all").assertSuccess();
         run("put", "majority", "k", "v", "--w=all").assertSuccess();
         cluster.kill(1);
@@ -376,6 +377,10 @@ class CommandEdgeCasesTest {
         assertThat(compact.out()).contains("n3 has reclaimed");
         assertThat(run("drop", "majority", "--prefix=k", "--yes").assertSuccess())
                 .contains("1 ordinary");
+        run("drop", "wide", "--yes").assertSuccess();
+        assertThat(nodes.getFirst().get("/v1/buckets/wide").header("Coterie-Earlier-N"))
+                .as("the change back to the default n waits for its proof")
+                .isEqualTo("5");
         assertThat(assertFailure(run("export", "weak"))).contains("--r");
         CliResult keys = run("keys", "weak");
         assertThat(keys.assertSuccess()).isEqualTo("k\n");

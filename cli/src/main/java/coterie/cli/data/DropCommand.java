@@ -212,7 +212,7 @@ public final class DropCommand implements Subcommand {
     }
 
     private void deleteProperties(ApiClient api) {
-        String target = "/v1/buckets/" + KeyParameters.percentEncode(bucket) + "?forget=earlier-n";
+        String target = "/v1/buckets/" + KeyParameters.percentEncode(bucket);
         try {
             api.request("DELETE", target, quorums.timeoutHeaders(), null).requireSuccess();
         } catch (ProblemException e) {
