@@ -451,17 +451,28 @@ public final class ApiClient {
         if (quorumsOverlap(properties)) {
             // A node caps the bucket's r at the number of members, but rejects such a header.
             int r = properties.path("r").asInt();
-            return r > 1
-                            && r
-                                    > status().members().stream()
-                                            .filter(member -> member.partitions() > 0)
-                                            .count()
-                    ? "all"
-                    : properties.path("r").asText();
+            return r > 1 && r > ownerCount() ? "all" : properties.path("r").asText();
         }
         // Unlike a number, "quorum" and "all" are also valid
         // when the cluster has fewer than N members.
         return 2 * w >= n ? "quorum" : "all";
+    }
+
+    /**
+     * Returns the R that overlaps the bucket's w, if that is less than the majority without which
+     * an overlapping read of a sloppy bucket is partial. Otherwise returns null.
+     */
+    public @Nullable String overlapBelowMajority(String bucket, Map<String, String> headers) {
+        JsonNode properties = bucketProperties(bucket, headers);
+        int n = properties.path("n").asInt();
+        int overlap = n - quorumSize(properties.path("w"), n) + 1;
+        int r = Math.max(quorumSize(properties.path("r"), n), overlap);
+        // A node rejects an R above the number of members.
+        return 2 * r <= n && (r == 1 || r <= ownerCount()) ? String.valueOf(r) : null;
+    }
+
+    private long ownerCount() {
+        return status().members().stream().filter(member -> member.partitions() > 0).count();
     }
 
     /** Whether a bucket with these properties has R + W > N. */

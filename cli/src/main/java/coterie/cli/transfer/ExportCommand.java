@@ -270,6 +270,11 @@ public final class ExportCommand implements Subcommand {
             ClientOptions.Consistency.putIfNotNull(readHeaders, "Coterie-R", r);
             if (r == null) {
                 readHeaders.put(ApiClient.OVERLAP_HEADER, "true");
+                // An export replaces nothing, so it need not fail for lack of a majority.
+                ClientOptions.Consistency.putIfNotNull(
+                        readHeaders,
+                        "Coterie-R",
+                        api.overlapBelowMajority(pages.bucket(), headers));
             }
             // List with the same R as the reads,
             // so that the listing misses no key that they would find.

@@ -249,6 +249,21 @@ class ExportCompletenessTest {
         }
     }
 
+    @Test
+    void exportNeedsOnlyThePrimariesThatOverlapAHighW() throws Exception {
+        try (EmbeddedCluster cluster = cluster("three", 3)) {
+            setProperties(cluster, "b", "{\"r\":1,\"w\":3}");
+            cluster.run(0, "put", "b", "k", "v").assertSuccess();
+            cluster.stop(1);
+            cluster.stop(2);
+
+            CliResult export = cluster.run(0, "export", "b");
+
+            assertThat(export.status()).as(export.err()).isZero();
+            assertThat(export.out()).contains("\"key\":\"k\"");
+        }
+    }
+
     private static byte[] backUp(EmbeddedCluster cluster, int node) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         CliResult result = CliResult.runWithOutput(out, "backup", "-", "--url", cluster.url(node));

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  *     a partial listing
  * @param kind selects the preference list if there are several regions; null for the bucket's
  * @param timeoutNanos the timeout
- * @param needsOverlap see {@link #overlapping}
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record ListRequest(
@@ -26,7 +25,16 @@ public record ListRequest(
         @Nullable ReplicaCount r,
         Quorum.@Nullable Kind kind,
         long timeoutNanos,
-        boolean needsOverlap) {
+        Purpose purpose) {
+
+    /** What the keys are listed for. */
+    public enum Purpose {
+        BROWSE,
+        /** See {@link #overlapping}. */
+        EXPORT,
+        /** See {@link #forDelete}. */
+        DELETE
+    }
 
     /** The maximum number of keys in one response. */
     public static final int MAX_LIMIT = 10_000;
@@ -40,7 +48,7 @@ public record ListRequest(
             @Nullable ReplicaCount r,
             Quorum.@Nullable Kind kind,
             long timeoutNanos) {
-        this(bucket, prefix, after, limit, n, r, kind, timeoutNanos, false);
+        this(bucket, prefix, after, limit, n, r, kind, timeoutNanos, Purpose.BROWSE);
     }
 
     /** Creates a request with the bucket's N. */
@@ -62,10 +70,21 @@ public record ListRequest(
     }
 
     /**
-     * Returns a copy for deleting or exporting the keys. Unless it names its R, it fails without
-     * enough primaries to overlap the bucket's w.
+     * Returns a copy for exporting the keys. Unless it names its R, it fails without enough
+     * primaries to overlap the bucket's w.
      */
     public ListRequest overlapping() {
-        return new ListRequest(bucket, prefix, after, limit, n, r, kind, timeoutNanos, true);
+        return new ListRequest(
+                bucket, prefix, after, limit, n, r, kind, timeoutNanos, Purpose.EXPORT);
+    }
+
+    /** Like {@link #overlapping}, but it is also partial whenever the read of a delete would be. */
+    public ListRequest forDelete() {
+        return new ListRequest(
+                bucket, prefix, after, limit, n, r, kind, timeoutNanos, Purpose.DELETE);
+    }
+
+    public boolean needsOverlap() {
+        return purpose != Purpose.BROWSE;
     }
 }

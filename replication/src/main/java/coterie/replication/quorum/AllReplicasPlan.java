@@ -38,8 +38,12 @@ record AllReplicasPlan(
         int largestN = bucket.earlierN().with(bucket.n()).with(n).values().getLast();
         ReplicaCount r = Objects.requireNonNullElse(request.r(), bucket.r());
         QuorumSpec read = new QuorumSpec(n, r.cappedAt(n), required.kind());
+        QuorumSpec joint =
+                request.purpose() == ListRequest.Purpose.DELETE
+                        ? rules.forReplacingRead(read, request.r() != null)
+                        : rules.forOverlappingRead(read, request.r() != null);
         List<ReplicaSet> expected =
-                rules.forOverlappingRead(read, request.r() != null).extras().stream()
+                joint.extras().stream()
                         .map(extra -> ReplicaSet.of(list, extra))
                         .distinct()
                         .toList();

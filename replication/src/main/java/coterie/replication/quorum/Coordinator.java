@@ -130,7 +130,7 @@ public final class Coordinator {
             read(
                     request,
                     request.overlapsWrites()
-                            ? rules.forOverlappingRead(quorum, request.r() != null)
+                            ? rules.forReplacingRead(quorum, request.r() != null)
                             : rules.forRead(quorum),
                     ReadPurpose.RETURN,
                     withVisibleSiblings(

@@ -229,7 +229,8 @@ final class KeyStream {
         NodeId node = Objects.requireNonNull(replica);
         Map<NodeId, Boolean> responses = group.responses();
         if (group.plan.canSucceedWith(responses)
-                && listing.mayLeave(node, isStalled, group.plan.coverageOf(responses).isPartial())) {
+                && listing.mayLeave(
+                        node, isStalled, group.plan.coverageOf(responses).isPartial())) {
             // It can still replace a replica that fails later.
             group.spares.add(leaveReplica());
             end();

@@ -76,7 +76,7 @@ public sealed interface PrefixDelete {
 
         private void list(boolean dropsLostRanges, Consumer<ListOutcome> listener) {
             store.list(
-                    page.overlapping(),
+                    page.forDelete(),
                     outcome -> {
                         if (dropsLostRanges
                                 && outcome instanceof Failure.QuorumNotMet failure

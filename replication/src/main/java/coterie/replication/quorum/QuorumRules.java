@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Adds to a request's own quorum whatever makes it overlap the bucket's other requests.
  *
  * <ol>
- *   <li>A read that decides what a write replaces overlaps the bucket's writes.
+ *   <li>A read that decides what a write replaces overlaps the bucket's writes. If those may be
+ *       sloppy, it also covers a majority of the primaries.
  *   <li>During a {@link QuorumChange}, reads also overlap the writes of the earlier settings, and
  *       writes also meet those settings, which other nodes may still use.
  * </ol>
@@ -69,7 +70,7 @@ record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd,
         return joint;
     }
 
-    /** For a read that decides what a write replaces, or what an export contains. */
+    /** For a listing that must find the writes that W primaries have stored. */
     QuorumSpec forOverlappingRead(QuorumSpec read, boolean namesR) {
         // A fallback knows nothing of the writes that only the primaries have received.
         QuorumSpec joint = forRead(read).with(ExtraQuorum.expected(read.n(), read.count()));
@@ -86,7 +87,26 @@ record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd,
     }
 
     /**
-     * {@link #forOverlappingRead} for a read that is part of a write.
+     * For a read that decides what a write replaces. Fallbacks count towards a sloppy W, so a write
+     * with a W above a majority need not be on more primaries than one with a majority.
+     */
+    QuorumSpec forReplacingRead(QuorumSpec read, boolean namesR) {
+        QuorumSpec joint = forOverlappingRead(read, namesR);
+        if (namesR || !(read.isSloppy() || bucket.kind() == Quorum.Kind.SLOPPY)) {
+            return joint;
+        }
+        for (ExtraQuorum extra : joint.extras()) {
+            if (extra.n() != read.n()) {
+                joint =
+                        joint.with(
+                                ExtraQuorum.overlapping(extra.n(), ReplicaCount.Symbolic.QUORUM));
+            }
+        }
+        return joint.with(ExtraQuorum.expected(read.n(), ReplicaCount.Symbolic.QUORUM));
+    }
+
+    /**
+     * {@link #forReplacingRead} for a read that is part of a write.
      *
      * @param r null unless the request names one
      */
@@ -101,7 +121,7 @@ record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd,
                                     ? extra
                                     : ExtraQuorum.overlapping(extra.n(), extra.count()));
         }
-        return forOverlappingRead(read, r != null);
+        return forReplacingRead(read, r != null);
     }
 
     ReplicaCount defaultR(QuorumSpec write) {

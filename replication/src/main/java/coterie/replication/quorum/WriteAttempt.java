@@ -199,7 +199,10 @@ final class WriteAttempt {
                         local -> {
                             if (local.siblings().context().isEmpty()) {
                                 // Until the upgrade is final, no write needs the earlier replicas.
-                                readMajority(ReadPurpose.MERGE, needsMajority() && rules().changesEnd(), onFound);
+                                readMajority(
+                                        ReadPurpose.MERGE,
+                                        needsMajority() && rules().changesEnd(),
+                                        onFound);
                             } else {
                                 onFound.accept(local.siblings());
                             }

@@ -168,6 +168,35 @@ class OtherQuorumsTest {
         assertThat(partialRead(write(2, write, null))).isEqualTo(PartialRead.SOME_PRIMARIES);
     }
 
+    /** The first primary has missed a write for which a fallback gave the third acknowledgement. */
+    @ParameterizedTest
+    @EnumSource(names = {"DELETE", "OVERWRITE"})
+    void sloppyWriteReadsAMajorityEvenIfWIsAll(Write write) {
+        configure(3, 1, 3, Quorum.Kind.SLOPPY, false);
+        storeOn(1, 3);
+        storeOn(2, 3);
+
+        assertThat(partialRead(write(0, write, null))).isNull();
+
+        assertThat(cluster.readLocal(nodes.get(1), KEY).siblings().values())
+                .noneMatch(sibling -> sibling.value().equals(OLD));
+    }
+
+    @Test
+    void withoutAMajorityOnlyTheListingOfADeleteIsPartial() {
+        configure(3, 1, 3, Quorum.Kind.SLOPPY, false);
+        cluster.crash(nodes.get(1));
+        cluster.crash(nodes.get(2));
+        ListRequest list = new ListRequest("b", new byte[0], null, 9, TIMEOUT_NANOS);
+
+        assertThat(List.of(list, list.overlapping(), list.forDelete()))
+                .map(request ->
+                        this.<ListOutcome>send(
+                                0, (store, listener) -> store.list(request, listener)))
+                .map(outcome -> ((ListOutcome.Listed) outcome).isPartial())
+                .containsExactly(false, false, true);
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 1, 0, 3, 3, 2", "3, 1, 2, 1, 1, 0", "3, 1, 2, 3, 3, 0"})
     void requestsFindWhatOnlyAnEarlierQuorumStores(

@@ -119,6 +119,29 @@ class QuorumRulesTest {
                 });
     }
 
+    /** Fallbacks can have given all acknowledgements beyond those of the primaries. */
+    @Test
+    void higherWNeverWeakensTheReadBeforeASloppyWrite() {
+        Property.forAll(
+                3_000,
+                Series::draw,
+                series -> {
+                    BucketProperties last = series.settings.getLast();
+                    QuorumSpec write = new QuorumSpec(last.n(), last.w(), Quorum.Kind.SLOPPY);
+                    List<Integer> reads =
+                            series.successes(
+                                    series.rules(last).forPrecedingRead(write, null), false);
+                    for (BucketProperties bucket : series.settings) {
+                        QuorumSpec majority =
+                                new QuorumSpec(
+                                        bucket.n(),
+                                        ReplicaCount.Symbolic.QUORUM,
+                                        Quorum.Kind.STRICT);
+                        assertThat(intersect(reads, series.successes(majority, true))).isTrue();
+                    }
+                });
+    }
+
     @Test
     void strictRequestsOverlapThoseOfANodeWithTheEarlierN() {
         Property.forAll(
@@ -166,7 +189,7 @@ class QuorumRulesTest {
                     assertThat(
                                     List.of(
                                             rules.forRead(own),
-                                            rules.forOverlappingRead(own, false),
+                                            rules.forReplacingRead(own, false),
                                             rules.forWrite(own)))
                             .map(quorum -> series.successes(quorum, true))
                             .containsOnly(series.successes(own, true));

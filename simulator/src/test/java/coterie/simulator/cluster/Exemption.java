@@ -3,7 +3,9 @@ package coterie.simulator.cluster;
 /** The exceptions to what an application may expect, as {@code docs/consistency.md} lists them. */
 public enum Exemption {
     /**
-     * A write that a fallback helped to acknowledge can be missed until its hints are delivered.
+     * A write that a fallback helped to acknowledge can be missed until its hints are delivered. In
+     * a sloppy bucket, a delete, overwrite or removal can miss it only if fewer than half of the
+     * primaries acknowledged it.
      */
     HINTED("Hinted writes"),
 

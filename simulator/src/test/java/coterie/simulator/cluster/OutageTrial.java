@@ -154,7 +154,14 @@ final class OutageTrial implements Interceptor {
     private void sendOtherTraffic() {
         for (PartitionId partition : cluster.partitioner().all()) {
             Key key = newKey("other", each -> cluster.partitioner().of(each).equals(partition));
-            GetRequest read = new GetRequest(key, null, null, ReplicaCount.Symbolic.ALL, Quorum.Kind.STRICT, SteadyLoad.TIMEOUT_NANOS);
+            GetRequest read =
+                    new GetRequest(
+                            key,
+                            null,
+                            null,
+                            ReplicaCount.Symbolic.ALL,
+                            Quorum.Kind.STRICT,
+                            SteadyLoad.TIMEOUT_NANOS);
             for (NodeId node : healthyNodes()) {
                 cluster.machine(node).process().node().ordinaryKeys().get(read, _ -> {});
             }
@@ -173,7 +180,12 @@ final class OutageTrial implements Interceptor {
                 advance(10);
             }
             assertThat(results).singleElement().isInstanceOf(ProposalResult.Committed.class);
-            assertThat(node.metadata().bucket(setting.bucket()).earlierN().values().contains(EARLIER_N))
+            assertThat(
+                            node.metadata()
+                                    .bucket(setting.bucket())
+                                    .earlierN()
+                                    .values()
+                                    .contains(EARLIER_N))
                     .isEqualTo(situation.changesN() && n == N);
         }
     }
@@ -182,7 +194,8 @@ final class OutageTrial implements Interceptor {
         String bucket = row.setting.bucket();
         Quorum.Kind kind = row.setting.kind();
         if (row.types.size() == 1) {
-            Key key = newKey(bucket, each -> cluster.primaries(each, EARLIER_N).containsAll(faulty));
+            Key key =
+                    newKey(bucket, each -> cluster.primaries(each, EARLIER_N).containsAll(faulty));
             NodeId through =
                     cluster.primaries(key, N).stream()
                             .filter(healthyNodes()::contains)

@@ -67,7 +67,10 @@ final class PlainClient {
         REUSES_ATTEMPT_ID,
 
         /** The operator plants this one, by ending each change of n or w at once. */
-        FORGETS_EARLIER_N
+        FORGETS_EARLIER_N,
+
+        /** Likewise, but only for the change with which a drop restores the default n. */
+        DROP_FORGETS_EARLIER_N
     }
 
     private final PlainDraw draw;
@@ -161,7 +164,9 @@ final class PlainClient {
             }
             case 10, 11 -> {
                 switch (random.nextInt(4)) {
-                    case 0 -> deletePrefix(process, key.bucket(), Arrays.copyOf(key.bytes(), 2));
+                    case 0 ->
+                            deletePrefix(
+                                    process, key.bucket(), Arrays.copyOf(key.bytes(), 2), () -> {});
                     case 1 -> list(process, key.bucket());
                     default -> readRange(process, key);
                 }
@@ -535,11 +540,32 @@ final class PlainClient {
         } while (after != null);
     }
 
-    /** A key that a prefix delete skips must be absent. */
-    private void deletePrefix(SimulatedProcess process, String bucket, byte[] prefix) {
+    /**
+     * Deletes all keys, with other requests between the pages. Returns whether it got to the end.
+     */
+    boolean deleteBucket() {
+        List<SimulatedProcess> processes = timeline.cluster.servingProcesses();
+        return !processes.isEmpty()
+                && deletePrefix(
+                        PlainDraw.pick(random, processes),
+                        PlainDraw.BUCKET,
+                        new byte[0],
+                        () -> {
+                            // Last-write-wins cannot order writes within one millisecond.
+                            timeline.advance(1);
+                            step();
+                            timeline.advance(1);
+                        });
+    }
+
+    /** A key that a prefix delete skips must be absent. Returns whether no request has failed. */
+    private boolean deletePrefix(
+            SimulatedProcess process, String bucket, byte[] prefix, Runnable afterPage) {
         ReplicaCount r =
                 fault == Fault.PREFIX_DELETE_READS_ONE_REPLICA ? ReplicaCount.Symbolic.ONE : null;
-        RecordingStore store = new RecordingStore(process.node().ordinaryKeys(), new TreeMap<>());
+        RecordingStore store =
+                new RecordingStore(process.node().ordinaryKeys(), oracle.losses, new TreeMap<>());
+        boolean hasFailed = false;
         byte[] after = null;
         do {
             ListRequest list =
@@ -555,7 +581,7 @@ final class PlainClient {
                                     (_, listener) -> delete.list(listener::accept))
                             .get();
             if (!(listing.outcome() instanceof ListOutcome.Listed page)) {
-                return;
+                return false;
             }
             for (Key key : keysOfPage(bucket, prefix, after, page.next())) {
                 Response response =
@@ -575,6 +601,7 @@ final class PlainClient {
                                         listing.request(),
                                         new PrefixDelete.Done(false, page.coverage()));
                 sender.log(key, "prefix delete", response);
+                hasFailed |= !(response.outcome() instanceof PrefixDelete.Done);
                 boolean isClean =
                         response.outcome() instanceof PrefixDelete.Done done
                                 && !done.coverage().isPartial();
@@ -584,15 +611,18 @@ final class PlainClient {
                             new Response(response.request(), store.outcomes.get(key)),
                             !isClean);
                 } else if (isClean) {
-                    oracle.checkListed(key, response.request(), false);
+                    oracle.checkSkippedByDelete(key, response.request());
                 }
             }
             after = page.next();
-        } while (after != null);
+            afterPage.run();
+        } while (after != null && process.isAlive());
+        return after == null && !hasFailed;
     }
 
     /** Keeps the outcomes of writes, because a prefix delete does not return their receipts. */
-    private record RecordingStore(KeyValueStore store, Map<Key, Object> outcomes)
+    private record RecordingStore(
+            KeyValueStore store, PlainLosses losses, Map<Key, Object> outcomes)
             implements KeyValueStore {
         @Override
         public void put(PutRequest request, Consumer<WriteOutcome> listener) {
@@ -612,6 +642,7 @@ final class PlainClient {
 
         @Override
         public void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone) {
+            losses.onAcceptance(timeoutNanos);
             store.dropLostRanges(bucket, timeoutNanos, onDone);
         }
 

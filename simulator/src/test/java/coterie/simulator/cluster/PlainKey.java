@@ -37,7 +37,10 @@ final class PlainKey {
                             ? earlier.is(Kind.TOUCH)
                                     || isRequired(earlier, PlainWrite::isBinding, nowMillis)
                             : replaces(write, earlier);
-            if (isClean && succeeds && earlier.isBinding()) {
+            boolean readsFirst = !write.is(Kind.PUT) && !write.is(Kind.TOUCH);
+            if (isClean
+                    && succeeds
+                    && (readsFirst ? earlier.mustBeFoundBy(write.request) : earlier.isBinding())) {
                 earlier.successors.add(write);
             }
         }

@@ -44,7 +44,8 @@ final class PlainOperator {
         LOSE_SHARD(10, operator -> operator.damage(PlainDamage.Kind.MISSING_SHARD)),
         ACCEPT_LOSS(30, PlainOperator::acceptReportedLosses),
         HALF_OPEN_LINK(20, PlainOperator::blockConnections),
-        START_OLD_DIRECTORY(20, PlainOperator::startOldDirectory);
+        START_OLD_DIRECTORY(20, PlainOperator::startOldDirectory),
+        DROP(20, operator -> operator.isDropDue = true);
 
         final int percentOfSeeds;
         private final Consumer<PlainOperator> task;
@@ -69,6 +70,7 @@ final class PlainOperator {
     private final PlainClient.Fault fault;
     private boolean isResting;
     private boolean hasRested;
+    private boolean isDropDue;
 
     PlainOperator(
             PlainDraw draw,
@@ -330,6 +332,18 @@ final class PlainOperator {
                         fault == PlainClient.Fault.FORGETS_EARLIER_N);
         boolean patches = timeline.metadata().supports(ClusterVersion.V0_5) && random.nextBoolean();
         send(patches ? new Command.PatchBucket(names, set) : set, _ -> {});
+    }
+
+    /** Like the command, it removes the properties only if every page of keys was deleted. */
+    void dropIfDue(PlainClient client) {
+        if (isDropDue) {
+            timeline.record("drop the bucket");
+            if (client.deleteBucket()) {
+                boolean forgets = fault == PlainClient.Fault.DROP_FORGETS_EARLIER_N;
+                send(new Command.RemoveBucket(PlainDraw.BUCKET, forgets), _ -> {});
+            }
+            isDropDue = false;
+        }
     }
 
     private void send(Command.OnBucket command, Consumer<Boolean> listener) {

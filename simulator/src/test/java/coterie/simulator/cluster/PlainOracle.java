@@ -246,6 +246,16 @@ final class PlainOracle {
                         : model.checkAbsent(seen, timeline.wallMillis()));
     }
 
+    void checkSkippedByDelete(Key key, PlainRequest request) {
+        checkListed(key, request, false);
+        Predicate<PlainWrite> seen = write -> !request.isOutdated() && write.mustBeFoundBy(request);
+        model(key)
+                .checkAbsent(seen, timeline.wallMillis())
+                .ifPresent(problem -> {
+                    throw new Violated(Check.LISTING, key, problem);
+                });
+    }
+
     private boolean isSteady(PlainRequest request) {
         return cluster.nodes().stream()
                 .allMatch(node ->

@@ -53,6 +53,16 @@ record PlainRequest(
                 .toList();
     }
 
+    /** The key's primaries in each ring and with each n that the request may have used. */
+    Stream<List<NodeId>> primarySets(Key key) {
+        return states.stream()
+                .flatMap(state ->
+                        PlainTimeline.rings(state).stream()
+                                .map(ring ->
+                                        PlainTimeline.primaries(
+                                                ring, key, state.bucket(bucketName).n())));
+    }
+
     boolean hasVerifiedPrimary(Key key) {
         return states.stream()
                 .allMatch(state ->

@@ -139,6 +139,7 @@ final class PlainWorkload {
         while (timeline.now() < endNanos) {
             int eventCount = timeline.eventCount();
             BooleanSupplier hasNewEvent = () -> timeline.eventCount() != eventCount;
+            operator.dropIfDue(client);
             client.step();
             oracle.checkReportedLosses();
             oracle.checkDirectories();

@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -45,6 +46,7 @@ final class PlainWrite {
 
     final Intent intent;
     final List<Setting> settings;
+    final PlainRequest request;
     final long endNanos;
 
     /** The later clean writes that had to find this one, and so replaced it or its expiry. */
@@ -52,8 +54,8 @@ final class PlainWrite {
 
     private final PlainTimeline timeline;
     private final PlainLosses losses;
-    private final PlainRequest request;
     private final boolean isAcknowledged;
+    private final boolean isOnMajority;
     private final Set<Exemption> exemptions = EnumSet.noneOf(Exemption.class);
     private final List<Machine> fallbacks = new ArrayList<>();
 
@@ -89,6 +91,12 @@ final class PlainWrite {
                 exemptions.add(Exemption.HINTED);
             }
         }
+        List<NodeId> primaries =
+                replicas.stream().filter(Target::isPrimary).map(Target::node).toList();
+        this.isOnMajority =
+                request.primarySets(intent.key)
+                        .allMatch(all ->
+                                2 * all.stream().filter(primaries::contains).count() > all.size());
         if (intent.lowersW) {
             exemptions.add(Exemption.OWN_QUORUM);
         }
@@ -117,6 +125,20 @@ final class PlainWrite {
     boolean isBindingUnlessDestroyed() {
         review();
         return isAcknowledged && exemptions.isEmpty();
+    }
+
+    /**
+     * Whether this later request must find the write before it replaces the key's values. In a
+     * sloppy bucket it reads a majority, which suffices if few of the holders were fallbacks.
+     */
+    boolean mustBeFoundBy(PlainRequest replacing) {
+        return isBinding()
+                || (exemptions.equals(EnumSet.of(Exemption.HINTED))
+                        && !mayBeDestroyed
+                        && isOnMajority
+                        && replacing
+                                .buckets()
+                                .allMatch(bucket -> bucket.kind() == Quorum.Kind.SLOPPY));
     }
 
     /** Must be called between requests, because one in progress may have missed the hint. */

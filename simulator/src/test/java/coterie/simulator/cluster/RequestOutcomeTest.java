@@ -79,7 +79,8 @@ class RequestOutcomeTest {
                 String kind = setting.kind().name().toLowerCase(Locale.ROOT);
                 text.append(
                         line(
-                                "%s r%s w%s %s".formatted(kind, setting.r(), setting.w(), row.name()),
+                                "%s r%s w%s %s"
+                                        .formatted(kind, setting.r(), setting.w(), row.name()),
                                 values));
             }
         });
@@ -88,7 +89,8 @@ class RequestOutcomeTest {
 
     private static List<Row> rows() {
         List<Setting> settings = new ArrayList<>();
-        for (Quorum.Kind kind : List.of(Quorum.Kind.SLOPPY, Quorum.Kind.STRICT, Quorum.Kind.LOCAL)) {
+        for (Quorum.Kind kind :
+                List.of(Quorum.Kind.SLOPPY, Quorum.Kind.STRICT, Quorum.Kind.LOCAL)) {
             for (int r = 1; r <= 3; r++) {
                 for (int w = 1; w <= 3; w++) {
                     settings.add(new Setting(kind, r, w));

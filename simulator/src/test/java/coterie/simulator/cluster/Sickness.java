@@ -49,6 +49,8 @@ enum Sickness {
     boolean servesAsReplica(SteadyLoad.Type type) {
         return this == SLOW
                 || (this == FULL
-                        && (type == SteadyLoad.Type.GET || type == SteadyLoad.Type.OVERLAPPING_GET || type == SteadyLoad.Type.DELETE));
+                        && (type == SteadyLoad.Type.GET
+                                || type == SteadyLoad.Type.OVERLAPPING_GET
+                                || type == SteadyLoad.Type.DELETE));
     }
 }
