@@ -85,6 +85,7 @@ class ModulesTest {
                                         resideInAnyPackage(
                                                 "org.lmdbjava..",
                                                 "com.kenai.jffi..", // lmdbjava's native binding
+                                                "jnr.ffi..",
                                                 "com.github.luben.zstd..")))
                 .check(productionClasses);
     }

@@ -130,7 +130,7 @@ final class LmdbTables implements SortedTables {
         DataFile dataFile = null;
         try {
             env =
-                    Env.create()
+                    Env.create(new UnpooledBuffers())
                             .setMapSize(settings.mapSize().initialBytes())
                             .setMaxDbs(MAX_TABLES)
                             .setMaxReaders(MAX_READERS)
