@@ -51,7 +51,7 @@
         <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
         <errorprone.version>2.50.0</errorprone.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
-        <jackson.version>2.21.9</jackson.version>
+        <jackson.version>2.21.10</jackson.version>
         <!-- The version that lmdbjava uses, because its native library must match. -->
         <jffi.version>1.3.14</jffi.version>
         <jmh.version>1.37</jmh.version>
@@ -63,8 +63,8 @@
         <!-- 1.5.7-20 to 1.6.0-1 spend 0.4 s of CPU time on their first call, linking foreign functions. -->
         <zstd.version>1.5.7-15</zstd.version>
         <logback.version>1.6.10</logback.version>
-        <micrometer.version>1.17.2</micrometer.version>
-        <netty.version>4.2.21.Final</netty.version>
+        <micrometer.version>1.17.4</micrometer.version>
+        <netty.version>4.2.22.Final</netty.version>
         <nullaway.version>0.14.3</nullaway.version>
         <openapi-generator.version>7.27.0</openapi-generator.version>
         <opentelemetry.version>1.69.1</opentelemetry.version>
