@@ -1,4 +1,4 @@
-// The public API as of 0.6.0. This file compiles only while the client is compatible with it. After a release, add
+// The public API as of 0.7.0. This file compiles only while the client is compatible with it. After a release, add
 // what is new. Methods are written as properties, because TypeScript compares the parameters of methods loosely.
 import type * as now from "../src/index.js";
 
@@ -7,6 +7,7 @@ interface Versioned<T> {
   readonly value?: T;
   readonly version?: string;
   readonly expiresAt?: Date;
+  readonly partial?: boolean;
 }
 interface Expiry {
   ttl?: string | undefined;
@@ -112,6 +113,7 @@ interface Options {
   quorum?: "sloppy" | "strict" | "local";
   session?: boolean;
   resend?: boolean;
+  failOnPartial?: boolean;
 }
 interface Codec<T> {
   contentType: string;

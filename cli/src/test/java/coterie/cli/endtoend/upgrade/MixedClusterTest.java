@@ -41,6 +41,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nodes of a released version and of this build in one cluster, as during a rolling upgrade. */
 @Tag("long")
@@ -228,19 +230,26 @@ class MixedClusterTest {
         assertRollingUpgradeAndRollback("0.6.0", ClusterVersion.V0_6);
     }
 
-    /** Old clients and old nodes may keep both attempts of a write, so extra values are allowed. */
     @Test
-    void releasedAndCurrentClientsLoseNothingAndFailNoCallDuringAnUpgrade() throws Exception {
+    void version070IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
+        assertRollingUpgradeAndRollback("0.7.0", ClusterVersion.V0_7);
+    }
+
+    /** Old clients and old nodes may keep both attempts of a write, so extra values are allowed. */
+    @ParameterizedTest
+    @ValueSource(strings = {"0.6.0", "0.7.0"})
+    void releasedAndCurrentClientsLoseNothingAndFailNoCallDuringAnUpgrade(String from)
+            throws Exception {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3);
                 OwnKeysLoad load = new OwnKeysLoad(directory, cluster)) {
             String jars = "target/launcher/node";
-            for (String release : List.of("0.5.0", "0.6.0")) {
+            for (String release : List.of("0.5.0", "0.6.0", "0.7.0")) {
                 load.install(
                         release,
                         ReleasedBuild.checkout(release),
                         ReleasedBuild.classPath(release, jars));
             }
-            String releasedClassPath = ReleasedBuild.classPath("0.6.0", jars);
+            String releasedClassPath = ReleasedBuild.classPath(from, jars);
             IntStream.range(0, 3).forEach(node -> cluster.setClassPath(node, releasedClassPath));
             cluster.startAll();
             awaitSafe(cluster);
@@ -279,7 +288,7 @@ class MixedClusterTest {
                     "the feed is on",
                     () -> FeedEndToEndTest.enableFeed(cluster.client(0), "canary") == 200);
             TestTables.create(cluster.client(0), "released", 3);
-            raiseNOfABucketWithAKey(cluster.client(0));
+            raiseNOfABucketWithAKey(cluster.client(0), releasedVersion);
             Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
             try (VerifyLoad load = new VerifyLoad(new Canary(client, "canary", true, true, true))) {
                 writeThroughAll(cluster, "released", 0, 1, 2);
@@ -332,14 +341,17 @@ class MixedClusterTest {
         }
     }
 
-    private static void raiseNOfABucketWithAKey(ApiClient api) {
+    private static void raiseNOfABucketWithAKey(ApiClient api, ClusterVersion version) {
         Map<String, String> headers = Map.of("Content-Type", "application/json");
         api.request("PUT", "/v1/buckets/raised", headers, "{\"n\":1}".getBytes(UTF_8))
                 .requireSuccess();
         api.request("PUT", "/v1/kv/raised/k", headers, "1".getBytes(UTF_8)).requireSuccess();
         api.request("PUT", "/v1/buckets/raised", headers, "{\"n\":3}".getBytes(UTF_8))
                 .requireSuccess();
-        assertThat(api.get("/v1/buckets/raised").header("Coterie-Earlier-N")).isEqualTo("1");
+        // From 0.7 on, the change may already have ended.
+        if (!version.isAtLeast(ClusterVersion.V0_7)) {
+            assertThat(api.get("/v1/buckets/raised").header("Coterie-Earlier-N")).isEqualTo("1");
+        }
     }
 
     private static void assertRaiseEndsWithTheKeyCopied(ApiClient api) {

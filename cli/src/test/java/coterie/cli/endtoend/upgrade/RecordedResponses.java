@@ -135,6 +135,50 @@ final class RecordedResponses {
         assertChangeFeedListsLiveKeys();
     }
 
+    /**
+     * A stored tag lets a resend cancel its write, and a stored cancellation rejects an attempt
+     * that arrives late. Data from before 0.7.0, which records no takeovers either, has no
+     * attempts.
+     */
+    void assertStoredAttemptsAreCancelled() {
+        if (!recorded.has("takeovers")) {
+            return;
+        }
+        assertThat(attempt("PUT", "tagged", "a1.2", "\"second\"")).hasToString("\"second\"");
+        assertThat(attempt("PUT", "cancelling", "a2.1", "\"late\"")).hasToString("\"resent\"");
+        assertThat(attempt("POST", "map", "a3.1", "{\"add\":{\"s\":[\"removed\"]}}"))
+                .hasToString("{\"sets\":{\"s\":[\"kept\"]}}");
+    }
+
+    /** Sends an attempt of a write, and returns the key's value afterwards. */
+    private JsonNode attempt(String method, String key, String attempt, String body) {
+        String path = "/v1/kv/resent/" + key;
+        Map<String, String> all = Map.of("Coterie-R", "all", "Coterie-W", "all");
+        Map<String, String> headers = new HashMap<>(all);
+        headers.put("Coterie-Attempt", "0".repeat(14) + attempt);
+        if (method.equals("POST")) {
+            headers.put("Coterie-Request-Id", attempt.substring(0, 2));
+        }
+        call(1, method, path, headers, body);
+        return get(path, all);
+    }
+
+    void assertTakeoversMatch() {
+        for (JsonNode member : get("/v1/cluster", Map.of()).required("members")) {
+            JsonNode expected = entries("takeovers").required(member.required("id").asText());
+            assertThat(matches(expected, member.path("takeover"), "", Set.of()))
+                    .as("%s has the takeover %s", member, expected)
+                    .isTrue();
+        }
+    }
+
+    List<String> keysOnlyInReplacedDirectory() {
+        return entries("only in the replaced directory")
+                .valueStream()
+                .map(key -> "cache/" + key.asText())
+                .toList();
+    }
+
     void awaitSafe() {
         await("the cluster is safe", this::isSafe);
     }

@@ -271,6 +271,7 @@ class ReleasedVersionsTest {
      * of a bucket whose {@code n} was raised.
      */
     @Test
+    @Tag("ci")
     void dataDirectoriesOfVersion060OpenWithAllData() throws Exception {
         unpack("0.6.0");
 
@@ -283,13 +284,74 @@ class ReleasedVersionsTest {
     }
 
     /**
-     * The nodes have lost a key, ranges and votes. n2 was killed just after two salvages, before it
-     * could repair their rows.
+     * The directory of n2 has taken another's place, values carry the tags of attempts, and changes
+     * of {@code n} and {@code w} are unfinished.
      */
     @Test
+    void dataDirectoriesOfVersion070OpenWithAllData() throws Exception {
+        unpack("0.7.0");
+
+        RecordedResponses responses = startAsAdmin("data");
+
+        responses.awaitSafe();
+        responses.assertSectionsMatch("copied");
+        responses.assertTakeoversMatch();
+        assertAllData(responses, "after the backups");
+    }
+
+    @Test
     @Tag("ci")
-    void lossesOfVersion060FailUntilTheyAreAccepted() throws Exception {
-        unpack("0.6.0");
+    void replacedDirectoryOfVersion070IsRejectedByItsCluster() throws Exception {
+        unpack("0.7.0");
+        ApiClient api = new ApiClient(start("data").getFirst());
+        String token = "Bearer " + new RecordedResponses(dir, List.of()).adminToken();
+        JsonNode cluster = api.withHeader("Authorization", token).getJson("/v1/cluster");
+
+        assertReplacedDirectoryDoesNotServe(cluster.requiredAt("/members/0/peer").asText());
+    }
+
+    /** No cluster runs, so only the marker can stop the node. */
+    @Test
+    @Tag("ci")
+    void replacedDirectoryOfVersion070IsExportedAndItsMarkerStopsIt() throws Exception {
+        unpack("0.7.0");
+
+        CliResult export =
+                CliResult.run("export-all", dir + "/salvaged", "--from-data", dir + "/replaced");
+        Files.copy(dir.resolve("replaced.marker"), dir.resolve("replaced/coterie.removed"));
+
+        assertThat(export.status()).as(export.err()).isEqualTo(1);
+        assertThat(exportedKeys("salvaged"))
+                .filteredOn(key -> key.startsWith("cache/"))
+                .containsExactlyInAnyOrderElementsOf(
+                        new RecordedResponses(dir, List.of()).keysOnlyInReplacedDirectory());
+        assertReplacedDirectoryDoesNotServe("127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst());
+    }
+
+    private void assertReplacedDirectoryDoesNotServe(String addressOfN1) {
+        List<Integer> ports = NodeUnderTest.freePorts(2);
+        try (NodeUnderTest node =
+                NodeUnderTest.start(
+                        dir,
+                        "serve",
+                        "--id=n2",
+                        "--data=" + dir.resolve("replaced"),
+                        "--storage.reserve=0",
+                        "--http=127.0.0.1:" + ports.getFirst(),
+                        "--cluster=n1=" + addressOfN1 + ",n2=127.0.0.1:" + ports.getLast())) {
+            assertThat(node.exitStatus()).as(node.stderr()).isEqualTo(3);
+        }
+    }
+
+    /**
+     * The nodes have lost a key and ranges. In 0.6.0, they have also lost votes, and n2 was killed
+     * just after two salvages. In 0.7.0, a bucket with losses was dropped.
+     */
+    @ParameterizedTest
+    @Tag("ci")
+    @ValueSource(strings = {"0.6.0", "0.7.0"})
+    void lossesFailUntilTheyAreAccepted(String version) throws Exception {
+        unpack(version);
 
         RecordedResponses responses = new RecordedResponses(dir, start("losses"));
 
@@ -304,7 +366,7 @@ class ReleasedVersionsTest {
 
     @ParameterizedTest
     @Tag("ci")
-    @ValueSource(strings = {"0.5.0", "0.6.0"})
+    @ValueSource(strings = {"0.5.0", "0.6.0", "0.7.0"})
     void backupsAreRestoredCompletely(String version) throws Exception {
         unpack(version);
         restore();
@@ -320,6 +382,7 @@ class ReleasedVersionsTest {
 
     private static void assertAllData(RecordedResponses responses, String section) {
         responses.assertSectionsMatch("always", section, "tokens", "same members");
+        responses.assertStoredAttemptsAreCancelled();
         responses.assertOverwritesExpiringMapsAndChangeFeedWork();
         responses.assertFencingTokenIncreases();
         responses.assertNoCorruption();
@@ -352,10 +415,10 @@ class ReleasedVersionsTest {
         responses.assertNoCorruption();
     }
 
-    /** The incomplete backup is of an isolated region (0.5.0), or has lost keys (0.6.0). */
+    /** The incomplete backup is of an isolated region (0.5.0), or has lost keys (later). */
     @ParameterizedTest
     @Tag("ci")
-    @CsvSource({"0.5.0, notes", "0.6.0, single"})
+    @CsvSource({"0.5.0, notes", "0.6.0, single", "0.7.0, single"})
     void completeAndIncompleteClusterBackupsAreRestored(String version, String bucket)
             throws Exception {
         unpack(version);
@@ -382,7 +445,7 @@ class ReleasedVersionsTest {
 
     @ParameterizedTest
     @Tag("ci")
-    @ValueSource(strings = {"0.5.0", "0.6.0"})
+    @ValueSource(strings = {"0.5.0", "0.6.0", "0.7.0"})
     void exportIsImportedCompletely(String version) throws Exception {
         unpack(version);
         List<String> urls = startOneNode("imported");
@@ -397,7 +460,7 @@ class ReleasedVersionsTest {
 
     @ParameterizedTest
     @Tag("ci")
-    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"})
+    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"})
     void anExportFromReleasedBackupsHasTheKeysOfTheReleasedExport(String version)
             throws IOException {
         unpack(version);
