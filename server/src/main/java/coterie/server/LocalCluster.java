@@ -70,9 +70,10 @@ public final class LocalCluster {
      *
      * @param nodesPerRegion at least 1, and with several regions at least 3
      * @param httpPort the first of the nodes' consecutive client ports, or 0 to choose free ones
-     * @param data the parent of the nodes' data directories
+     * @param data the parent of the nodes' data directories. If they hold a cluster, further nodes
+     *     join it
      * @param host provides the cores and memory that the nodes share
-     * @throws StartException if there are not enough free ports
+     * @throws StartException if there are not enough free ports, or the data has other regions
      */
     public LocalCluster(
             int nodesPerRegion,
@@ -92,11 +93,17 @@ public final class LocalCluster {
             peers.put(new NodeId("n" + (i + 1)), new HostPort(LOOPBACK, ports.get(i)));
         }
         Map<NodeId, String> regions = new TreeMap<>();
-        NodeIdentity.Join join = new NodeIdentity.Join(peers.firstEntry().getValue(), true, null);
         for (int i = 0; i < nodes; i++) {
-            String region = REGIONS.get(i / nodesPerRegion);
-            boolean isInitialMember = i < nodesPerRegion;
+            regions.put(new NodeId("n" + (i + 1)), REGIONS.get(i / nodesPerRegion));
+        }
+        LocalMembers members = LocalMembers.read(data, regions);
+        for (int i = 0; i < nodes; i++) {
             NodeId id = new NodeId("n" + (i + 1));
+            boolean isHome = i < nodesPerRegion;
+            SortedMap<NodeId, HostPort> listed = new TreeMap<>(peers);
+            listed.keySet().retainAll(isHome ? members.listedBy(id) : Set.of());
+            NodeIdentity.Join join =
+                    new NodeIdentity.Join(peers.firstEntry().getValue(), !isHome, null);
             HostPort http = new HostPort(LOOPBACK, firstPort + i);
             HostPort peer = new HostPort(LOOPBACK, ports.get(i));
             identities.put(
@@ -108,11 +115,10 @@ public final class LocalCluster {
                             peer,
                             null,
                             null,
-                            isInitialMember ? peers : new TreeMap<>(),
-                            isInitialMember ? null : join,
+                            listed,
+                            listed.isEmpty() ? join : null,
                             Member.DEFAULT_ZONE,
-                            region));
-            regions.put(id, region);
+                            REGIONS.get(i / nodesPerRegion)));
         }
         this.network = new LocalNetwork(regions, Collections.emptySortedSet(), Duration.ZERO);
     }
@@ -173,7 +179,7 @@ public final class LocalCluster {
             inParallel(
                     identities.values().stream().filter(node -> node.join() == null).toList(),
                     this::start);
-            joinOtherRegions();
+            joinOtherNodes();
             inParallel(
                     List.copyOf(running.values()),
                     supervisor -> {
@@ -193,7 +199,7 @@ public final class LocalCluster {
     }
 
     /** Starts one node at a time, because the cluster accepts only one ring change at once. */
-    private void joinOtherRegions() throws StartException, InterruptedException {
+    private void joinOtherNodes() throws StartException, InterruptedException {
         Map<NodeId, Supervisor> home = Map.copyOf(running);
         for (NodeIdentity identity : identities.values()) {
             if (identity.join() != null) {

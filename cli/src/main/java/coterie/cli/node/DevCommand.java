@@ -39,6 +39,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Runs a whole cluster in one process, for development.",
             "The nodes n1, n2, … listen on 127.0.0.1 only.",
+            "If --data holds a cluster, further nodes join it, and omitted members are down.",
             "It reads these commands from standard input: " + DevPrompt.COMMANDS + "."
         },
         footer = "coterie dev --nodes 3 --data cluster",

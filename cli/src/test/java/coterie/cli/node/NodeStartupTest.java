@@ -3,8 +3,10 @@ package coterie.cli.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
+import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.Settings;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
@@ -16,16 +18,21 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests start-up output, and the clean-up after a failed start. */
 @Tag("ci")
 class NodeStartupTest {
 
     private static final String URL_PATTERN = "http://127\\.0\\.0\\.1:[1-9][0-9]{3,4}";
+    private static final String KEY = "/v1/kv/carts/ann";
 
     @TempDir private Path directory;
 
@@ -76,6 +83,10 @@ class NodeStartupTest {
     }
 
     private LocalCluster cluster(int port) throws Exception {
+        return cluster(1, 1, port);
+    }
+
+    private LocalCluster cluster(int nodes, int regions, int port) throws Exception {
         HostContext host =
                 new HostContext(
                         2,
@@ -83,7 +94,70 @@ class NodeStartupTest {
                         error -> {
                             throw new IllegalStateException(error);
                         });
-        return new LocalCluster(1, port, directory, Settings.defaults(), host);
+        return new LocalCluster(nodes, regions, port, directory, Settings.defaults(), host);
+    }
+
+    @Test
+    void furtherNodesJoinTheClusterInTheDataDirectory() throws Exception {
+        run(
+                3,
+                api ->
+                        api.request("PUT", KEY, Map.of("Coterie-W", "all"), new byte[1])
+                                .requireSuccess());
+
+        run(4, api -> awaitActiveMembersAndKey(api, 4));
+        run(4, api -> awaitActiveMembersAndKey(api, 4));
+        run(3, api -> awaitActiveMembersAndKey(api, 4));
+    }
+
+    /** The node must not bootstrap a second cluster, of four members. */
+    @ParameterizedTest
+    @ValueSource(strings = {"n2", "n3"})
+    void anInitialOrAddedNodeReturnsWithoutItsDirectory(String node) throws Exception {
+        run(
+                2,
+                api ->
+                        api.request("PUT", KEY, Map.of("Coterie-W", "all"), new byte[1])
+                                .requireSuccess());
+        run(4, api -> awaitActiveMembersAndKey(api, 4));
+        Files.move(directory.resolve(node), directory.resolve("lost"));
+
+        run(4, api -> awaitActiveMembersAndKey(api, 4));
+    }
+
+    @Test
+    void anotherNodeCountThatWouldMoveMembersBetweenRegionsIsRejected() throws Exception {
+        LocalCluster first = cluster(3, 2, NodeUnderTest.freePorts(6).getFirst());
+        first.start();
+        first.stop();
+
+        assertThatThrownBy(() -> cluster(4, 2, 0))
+                .hasMessageContainingAll("n4 belongs to the region east", "--nodes");
+    }
+
+    /** Starts the nodes on new ports, and passes a client of the last one. */
+    private void run(int nodes, Consumer<ApiClient> use) throws Exception {
+        LocalCluster cluster = cluster(nodes, 1, NodeUnderTest.freePorts(nodes).getFirst());
+        cluster.start();
+        try {
+            use.accept(new ApiClient(cluster.urls().getLast()));
+        } finally {
+            cluster.stop();
+        }
+    }
+
+    private static void awaitActiveMembersAndKey(ApiClient api, int members) {
+        PartitionableCluster.await(
+                members + " members are active",
+                () ->
+                        api.getJson("/v1/cluster")
+                                        .required("members")
+                                        .valueStream()
+                                        .filter(member ->
+                                                member.path("state").asText().equals("active"))
+                                        .count()
+                                == members);
+        PartitionableCluster.await("the key is served", () -> api.get(KEY).status() == 200);
     }
 
     /** Lists this process's open files in the test directory. Empty on systems without /proc. */

@@ -43,7 +43,7 @@ public final class DataDirectory implements AutoCloseable {
     private static final String PLACEHOLDER_PREFIX = "placeholder-";
 
     static final String SHARD_PREFIX = "shard-";
-    static final String METADATA_FILE_NAME = "coterie.agreement";
+    public static final String METADATA_FILE_NAME = "coterie.agreement";
     static final String RUN_HISTORY_FILE_NAME = "coterie.lives";
     static final String ADDRESS_FILE_NAME = "coterie.address";
     static final String REMOVAL_FILE_NAME = "coterie.removed";
