@@ -11,7 +11,6 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
-import coterie.server.BackupReader.Defect;
 import coterie.server.BackupRows.RowCopy;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.RegisterRowCodec;
@@ -40,9 +39,9 @@ final class BackupQuorums {
      * @param state null if no usable copy exists
      * @param defect null if the choice is confirmed, and no copy is corrupt
      */
-    record Choice(@Nullable RegisterState state, @Nullable Defect defect) {
+    record Choice(@Nullable RegisterState state, @Nullable BackupDefect defect) {
         boolean isConfirmed() {
-            return defect == null || defect == Defect.CORRUPT_COPY;
+            return defect == null || defect == BackupDefect.CORRUPT_COPY;
         }
     }
 
@@ -166,11 +165,13 @@ final class BackupQuorums {
         if (countedReplicas >= replicas.required()) {
             return new Choice(
                     newestCounted == null ? null : newestCounted.state(),
-                    hasCorruptCopy ? Defect.CORRUPT_COPY : null);
+                    hasCorruptCopy ? BackupDefect.CORRUPT_COPY : null);
         }
         return new Choice(
                 newest == null ? null : newest.state(),
-                newest == null && hasCorruptCopy ? Defect.NO_INTACT_COPY : Defect.TOO_FEW_REPLICAS);
+                newest == null && hasCorruptCopy
+                        ? BackupDefect.NO_INTACT_COPY
+                        : BackupDefect.TOO_FEW_REPLICAS);
     }
 
     private static boolean isCorrupt(@Nullable Register register) {

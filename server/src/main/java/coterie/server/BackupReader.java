@@ -67,19 +67,6 @@ public final class BackupReader implements AutoCloseable {
     private final Map<String, Table> tablesByBucket = new HashMap<>();
     private final SortedSet<Integer> lostRanges = new TreeSet<>();
 
-    /** What is wrong with the copies of a key. */
-    public enum Defect {
-        /** A copy is corrupt, but the others suffice. */
-        CORRUPT_COPY,
-        /** All copies are corrupt, so the key is left out. */
-        NO_INTACT_COPY,
-        /**
-         * A strong key, or the transaction that holds it, has too few usable replicas. The newest
-         * value that was found is visited, but may be outdated.
-         */
-        TOO_FEW_REPLICAS
-    }
-
     /** Receives each key that has a value once, in no particular order. */
     public interface Visitor {
         void onOrdinaryKey(Key key, Siblings siblings) throws IOException;
@@ -87,7 +74,7 @@ public final class BackupReader implements AutoCloseable {
         void onStrongKey(Key key, String version, Content content) throws IOException;
 
         /** Called before the key is visited. */
-        void onDefect(String key, Defect defect);
+        void onDefect(String key, BackupDefect defect);
     }
 
     /** Also receives the items of DynamoDB tables, and their defects. */
@@ -320,7 +307,8 @@ public final class BackupReader implements AutoCloseable {
         }
         if (hasCorruptCopy) {
             visitor.onDefect(
-                    key.toString(), merged == null ? Defect.NO_INTACT_COPY : Defect.CORRUPT_COPY);
+                    key.toString(),
+                    merged == null ? BackupDefect.NO_INTACT_COPY : BackupDefect.CORRUPT_COPY);
         }
         boolean lastWriteWins =
                 metadata.bucket(key.bucket()).conflict()
@@ -339,7 +327,7 @@ public final class BackupReader implements AutoCloseable {
             return;
         }
         Choice choice = transactions.resolve(quorums.choose(key, copies));
-        Defect defect = choice.defect();
+        BackupDefect defect = choice.defect();
         if (defect != null) {
             visitor.onDefect(
                     table == null ? key.toString() : key + " (an item of " + table.name() + ")",

@@ -6,7 +6,6 @@ import coterie.replication.strong.register.Version;
 import coterie.replication.strong.transaction.TransactionRecordDecoder;
 import coterie.ring.Key;
 import coterie.server.BackupQuorums.Choice;
-import coterie.server.BackupReader.Defect;
 import coterie.storage.version.Content;
 import java.util.HashSet;
 import java.util.Set;
@@ -51,6 +50,6 @@ final class BackupTransactions {
                 quorums.isPartitionConfirmed(record) && !corruptRecords.contains(record);
         return new Choice(
                 state.withIntentResolved(committedAttempts.contains(intent.attempt())),
-                isDecided ? choice.defect() : Defect.TOO_FEW_REPLICAS);
+                isDecided ? choice.defect() : BackupDefect.TOO_FEW_REPLICAS);
     }
 }

@@ -145,7 +145,7 @@ class BackupReaderTest {
         }
 
         @Override
-        public void onDefect(String key, BackupReader.Defect defect) {
+        public void onDefect(String key, BackupDefect defect) {
             events.add(key + " " + defect);
         }
     }

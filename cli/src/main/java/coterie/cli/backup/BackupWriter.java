@@ -13,6 +13,7 @@ import coterie.http.keys.ObjectDocument;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.server.BackupDefect;
 import coterie.server.BackupFile;
 import coterie.server.BackupReader;
 import coterie.storage.version.Content;
@@ -145,7 +146,7 @@ final class BackupWriter implements BackupReader.ItemVisitor {
     }
 
     @Override
-    public void onDefect(String key, BackupReader.Defect defect) {
+    public void onDefect(String key, BackupDefect defect) {
         switch (defect) {
             case NO_INTACT_COPY -> gaps.addKey("keys have only corrupt copies", key);
             case TOO_FEW_REPLICAS ->

@@ -13,6 +13,7 @@ import coterie.http.ExportDocuments;
 import coterie.http.keys.ObjectDocument;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.server.BackupDefect;
 import coterie.server.BackupReader;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
@@ -108,7 +109,7 @@ final class BackupExport implements BackupReader.ItemVisitor {
     }
 
     @Override
-    public void onDefect(String key, BackupReader.Defect defect) {
+    public void onDefect(String key, BackupDefect defect) {
         omissions.add(
                 switch (defect) {
                     case CORRUPT_COPY -> Omissions.Kind.CORRUPT_COPY;

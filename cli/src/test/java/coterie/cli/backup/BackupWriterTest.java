@@ -12,8 +12,8 @@ import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.TestTables;
 import coterie.config.SettingSources;
+import coterie.server.BackupDefect;
 import coterie.server.BackupFile;
-import coterie.server.BackupReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -218,12 +218,10 @@ class BackupWriterTest {
     void onlyACorruptCopyBesideEnoughIntactOnesIsTolerated() throws IOException {
         try (BackupUpload upload = new BackupUpload("id", new RecordingStore(directory), work, 1)) {
             BackupWriter writer = new BackupWriter(upload, new BackupGaps(false));
-            writer.onDefect("b/k", BackupReader.Defect.CORRUPT_COPY);
+            writer.onDefect("b/k", BackupDefect.CORRUPT_COPY);
 
-            for (BackupReader.Defect defect :
-                    List.of(
-                            BackupReader.Defect.NO_INTACT_COPY,
-                            BackupReader.Defect.TOO_FEW_REPLICAS)) {
+            for (BackupDefect defect :
+                    List.of(BackupDefect.NO_INTACT_COPY, BackupDefect.TOO_FEW_REPLICAS)) {
                 assertThatThrownBy(() -> writer.onDefect("b/k", defect))
                         .isInstanceOf(ProblemException.class)
                         .hasMessageContainingAll("incomplete: ", "b/k");
