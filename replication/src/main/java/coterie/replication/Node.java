@@ -75,8 +75,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final LocalDiskId diskId;
     private final Reachability reachability;
     private final HealthMonitor healthMonitor;
-    private final @Nullable MetadataLog metadataLog;
-    private final @Nullable RingController ringController;
+    private final MetadataControl control;
     private final @Nullable RollbackGuard rollbackGuard;
     private final KeyValueStore ordinaryKeys;
     private final StrongKeyRouter strongKeys;
@@ -140,20 +139,16 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         this.shards = new Shards(shardList, partitioner);
         this.firstShard = shards.first();
         this.repair = new NodeRepair(shards, metadataLog);
-        this.metadataLog = metadataLog;
-        if (metadataLog != null) {
-            firstShard.reporting().setCheckHandler(new BucketChecks(shards, metadataLog));
-        }
         this.diskId = new LocalDiskId(shardList);
         this.reachability = new Reachability(this, firstShard);
         this.healthMonitor = new HealthMonitor(this, shards);
         Environment environment = firstShard.context().environment();
         ShardGroup shardGroup = new ShardGroup(this, shardList, diskId, metadataLog);
-        this.ringController =
+        this.control =
                 metadataLog == null
-                        ? null
-                        : new RingController(
-                                self, metadataLog, shardGroup, environment, settings.ring());
+                        ? new MetadataControl.Fixed(firstShard)
+                        : new MetadataControl.Replicated(
+                                shards, metadataLog, shardGroup, settings.ring());
         this.rollbackGuard =
                 rollbackInputs == null
                         ? null
@@ -164,13 +159,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         this.strongKeys = new StrongKeyRouter(this, shards, collectionSupport, diskId);
         this.feeds = new FeedRouter(shards, ordinaryKeys, strongKeys);
         this.peerListener =
-                new PeerMessageRouter(
-                        shards,
-                        reachability,
-                        healthMonitor,
-                        metadataLog,
-                        ringController,
-                        rollbackGuard);
+                new PeerMessageRouter(shards, reachability, healthMonitor, control, rollbackGuard);
     }
 
     public KeyValueStore ordinaryKeys() {
@@ -230,11 +219,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         shards.postToAll(Shard::start);
         repair.start();
         firstShard.post(reachability::start);
-        if (metadataLog != null) {
-            metadataLog.addMetadataListener(this::adopt);
-        }
-        shards.postToComponent(metadataLog, MetadataLog::start);
-        shards.postToComponent(ringController, RingController::start);
+        control.start(this::adopt);
         shards.postToComponent(rollbackGuard, RollbackGuard::start);
         firstShard.post(healthMonitor::start);
     }
@@ -250,14 +235,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
-        if (metadataLog == null) {
-            firstShard.post(() ->
-                    listener.accept(
-                            new ProposalResult.NotCommitted("this cluster's metadata is fixed")));
-        } else {
-            shards.postToComponent(
-                    metadataLog, log -> log.propose(command, timeoutNanos, listener));
-        }
+        control.propose(command, timeoutNanos, listener);
     }
 
     @Override
@@ -265,30 +243,22 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
             Command.OnBucket command,
             long timeoutNanos,
             BiConsumer<ProposalResult, Boolean> listener) {
-        if (metadataLog == null) {
-            ClusterChanges.super.changeBucket(command, timeoutNanos, listener);
-        } else {
-            shards.postToComponent(
-                    metadataLog,
-                    log ->
-                            new BucketChange(firstShard.context(), log, command, timeoutNanos)
-                                    .start(listener));
-        }
+        control.changeBucket(command, timeoutNanos, listener);
     }
 
     @Override
     public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
-        return metadataLog == null || metadataLog.allSupport(version, deadMembers);
+        return control.allSupport(version, deadMembers);
     }
 
     @Override
     public boolean runsLatestVersion(NodeId member) {
-        return metadataLog == null || metadataLog.runsLatestVersion(member);
+        return control.runsLatestVersion(member);
     }
 
     @Override
     public MetadataLogView metadataLog() {
-        return metadataLog == null ? MetadataLogView.EMPTY : metadataLog.view();
+        return control.metadataLog();
     }
 
     /**
@@ -326,7 +296,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public Map<String, Credential> credentials() {
-        ClusterMetadata newer = metadataLog == null ? null : metadataLog.unstorableMetadata();
+        ClusterMetadata newer = control.unstorableMetadata();
         return (newer == null ? metadata() : newer).credentials();
     }
 
@@ -377,7 +347,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      */
     @Override
     public boolean mayServeStrict(long nowNanos) {
-        return ringController == null || ringController.mayServeStrict(nowNanos);
+        return control.mayServeStrict(nowNanos);
     }
 
     /**
@@ -386,19 +356,17 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * @param nowNanos the time on the first shard's clock
      */
     public boolean hasLease(long nowNanos) {
-        return ringController == null || ringController.hasLease(nowNanos);
+        return control.hasLease(nowNanos);
     }
 
     @Override
     public @Nullable TransferStatus ringChangeProgress() {
-        return ringController == null ? null : ringController.ringChangeProgress();
+        return control.ringChangeProgress();
     }
 
     @Override
     public long unreachableNanos(NodeId member) {
-        return ringController == null || reachability.isReachable(member)
-                ? 0
-                : ringController.unreachableNanos(member);
+        return reachability.isReachable(member) ? 0 : control.unreachableNanos(member);
     }
 
     /** Each shard's progress in fetching and handing over partitions. */
@@ -413,7 +381,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public void fetchRing(NodeId from) {
-        shards.postToComponent(metadataLog, log -> log.catchUp(from));
+        control.postToLog(log -> log.catchUp(from));
     }
 
     @Override
@@ -456,12 +424,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
      * clients should use another node.
      */
     public boolean isStuckOnOldMetadata() {
-        if (metadataLog == null) {
-            return false;
-        }
-        boolean mayMissRevocations = metadataLog.hasStoppedLearning() && !credentials().isEmpty();
+        boolean mayMissRevocations = control.hasStoppedLearning() && !credentials().isEmpty();
         return mayMissRevocations
-                || (metadataLog.hasUnstorableMetadata() && routingHealthOf(self).isDiskUnusable());
+                || (control.unstorableMetadata() != null && routingHealthOf(self).isDiskUnusable());
     }
 
     @Override
@@ -500,7 +465,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     /** Called on the first shard. A member that disconnects counts as healthy again. */
     void onHealthChanged(NodeId member, Health health) {
         memberListener.accept(member);
-        shards.postToComponent(ringController, RingController::onHealthChanged);
+        control.postToRing(RingController::onHealthChanged);
         if (health == Health.HEALTHY && !member.equals(self) && isReachable(member)) {
             shards.postToAll(shard -> shard.onMemberReachable(member));
         }
@@ -515,7 +480,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     void onReachabilityChanged(NodeId member, boolean isReachable) {
         memberListener.accept(member);
         firstShard.post(healthMonitor::onReachabilityChanged);
-        shards.postToComponent(ringController, RingController::onReachabilityChanged);
+        control.postToRing(RingController::onReachabilityChanged);
         if (isReachable) {
             shards.postToAll(shard -> shard.onMemberReachable(member));
         }

@@ -1,7 +1,5 @@
 package coterie.replication;
 
-import coterie.replication.membership.MetadataLog;
-import coterie.replication.membership.RingController;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.strong.rollback.RollbackGuard;
 import coterie.replication.transport.message.ConsensusMessage;
@@ -27,8 +25,7 @@ record PeerMessageRouter(
         Shards shards,
         Reachability reachability,
         HealthMonitor health,
-        @Nullable MetadataLog metadataLog,
-        @Nullable RingController ringController,
+        MetadataControl control,
         @Nullable RollbackGuard rollbackGuard)
         implements PeerListener {
 
@@ -45,20 +42,15 @@ record PeerMessageRouter(
                 if (rollbackGuard == null
                         || rollbackGuard.isCheckComplete()
                         || !consensus.message().isVoteRequest()) {
-                    shards.postToComponent(
-                            metadataLog,
-                            component -> component.onMessage(from, consensus.message()));
+                    control.postToLog(component -> component.onMessage(from, consensus.message()));
                 }
             }
             case RingReport report ->
-                    shards.postToComponent(
-                            ringController, component -> component.onMessage(from, report));
+                    control.postToRing(component -> component.onMessage(from, report));
             case LeaseGrant grant ->
-                    shards.postToComponent(
-                            ringController, component -> component.onMessage(from, grant));
+                    control.postToRing(component -> component.onMessage(from, grant));
             case ClockMessage clock ->
-                    shards.postToComponent(
-                            ringController, component -> component.onMessage(from, clock));
+                    control.postToRing(component -> component.onMessage(from, clock));
             case WitnessRequest request ->
                     shards.postToComponent(
                             rollbackGuard, component -> component.onMessage(from, request));
@@ -87,8 +79,8 @@ record PeerMessageRouter(
         shards.first().post(() -> reachability.onConnected(peer));
         shards.first().post(() -> health.onConnected(peer));
         shards.postToComponent(rollbackGuard, component -> component.onConnected(peer));
-        shards.postToComponent(metadataLog, component -> component.onConnected(peer));
-        shards.postToComponent(ringController, component -> component.onConnected(peer));
+        control.postToLog(component -> component.onConnected(peer));
+        control.postToRing(component -> component.onConnected(peer));
     }
 
     @Override
