@@ -16,78 +16,22 @@ import coterie.ring.property.Property;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class MessageCodecTest {
 
-    private static final List<String> MESSAGE_TYPES =
-            List.of(
-                    "AcceptorCall",
-                    "Compare",
-                    "ReplicateDelta",
-                    "ReplicatePatch",
-                    "StaleKeys",
-                    "Fetch",
-                    "Registers",
-                    "ListRegisters",
-                    "Listed",
-                    "Propose",
-                    "AcceptorResponse",
-                    "ProposeReply",
-                    "TreeNode",
-                    "VerifiedWithAll",
-                    "Verified",
-                    "TreeDigests",
-                    "LeafVersions",
-                    "Versions",
-                    "RehashLeaves",
-                    "Rehashed",
-                    "Segments",
-                    "SegmentDigests",
-                    "CollectTombstones",
-                    "FoldTotals",
-                    "Totals",
-                    "ConsensusMessage",
-                    "FetchRecords",
-                    "Records",
-                    "FindMissing",
-                    "Missing",
-                    "Collected",
-                    "ForwardReply",
-                    "DeliverHint",
-                    "HintDelivered",
-                    "ForwardWrite",
-                    "ReadReply",
-                    "Keys",
-                    "LeaseGrant",
-                    "ListKeys",
-                    "ReadRange",
-                    "RangePage",
-                    "Ping",
-                    "PingRequest",
-                    "Pong",
-                    "PositionReport",
-                    "Ack",
-                    "TraceSteps",
-                    "Probe",
-                    "PushPull",
-                    "PushPullReply",
-                    "Read",
-                    "Refused",
-                    "PingResult",
-                    "WitnessRequest",
-                    "WitnessReply",
-                    "Replicate",
-                    "ReportReply",
-                    "ReportRequest",
-                    "RingReport",
-                    "Stored");
+    private static Stream<Class<?>> recordsOf(Class<?> type) {
+        return type.isSealed()
+                ? Stream.of(type.getPermittedSubclasses()).flatMap(MessageCodecTest::recordsOf)
+                : Stream.of(type);
+    }
 
     private static byte[] encode(Message message) {
         Output out = new Output();
@@ -105,9 +49,9 @@ class MessageCodecTest {
 
     @Test
     void everyMessageSurvivesARoundTrip() {
-        Set<String> kinds = new TreeSet<>();
+        Set<Class<?>> kinds = new HashSet<>();
         Property.forAll(
-                15_000,
+                30_000,
                 MessageExamples.ALL,
                 message -> {
                     byte[] bytes = encode(message);
@@ -117,15 +61,19 @@ class MessageCodecTest {
                     // comparison above covers them.
                     if (!(message instanceof PeerRequest.ListKeys)
                             && !(message instanceof ReadRange)
+                            && !(message instanceof FeedPeerRequest.Changes)
+                            && !(message instanceof FeedPeerRequest.AwaitChanges)
                             && !(message instanceof PeerReply.RangePage)
                             && !(message instanceof RegisterRequest.ListRegisters)
                             && !(message instanceof RegisterReply.Listed)
                             && !(message instanceof PeerReply.Keys)) {
                         assertThat(decoded).isEqualTo(message);
                     }
-                    kinds.add(message.getClass().getSimpleName());
+                    kinds.add(message.getClass());
                 });
-        assertThat(kinds).containsExactlyInAnyOrderElementsOf(MESSAGE_TYPES);
+        assertThat(kinds)
+                .as("messages with examples")
+                .containsAll(recordsOf(Message.class).toList());
     }
 
     @Test
@@ -177,6 +125,8 @@ class MessageCodecTest {
                                     case PeerReply.ForwardReply(_, _, WriteOutcome.Written _) ->
                                             length >= bytes.length - 2;
                                     case WriteRequest.ForwardWrite _ -> length == bytes.length - 3;
+                                    case RepairRequest.IsWhole _ -> length == bytes.length - 1;
+                                    case PeerRequest.AcceptLoss _ -> length == bytes.length - 2;
                                     default -> false;
                                 };
                         if (endsWhereAnOlderReleaseDoes) {

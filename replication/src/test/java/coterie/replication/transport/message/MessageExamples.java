@@ -98,7 +98,9 @@ final class MessageExamples {
     private static Message message(SplittableGenerator random) {
         long id = random.nextLong();
         Epoch epoch = new Epoch(random.nextLong(1, Long.MAX_VALUE));
-        return switch (random.nextInt(10)) {
+        return switch (random.nextInt(12)) {
+            case 11 -> NodeExamples.feed(id, epoch, random);
+            case 10 -> NodeExamples.message(id, epoch, random);
             case 9 -> RegisterExamples.message(id, epoch, random);
             case 8 ->
                     random.nextBoolean()
