@@ -7,18 +7,18 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.ReplicaCountRaiser.Goal;
 import coterie.replication.shard.PeerCall;
+import coterie.replication.shard.PeerShards;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.ShardMap;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /**
  * Lets the leader end each change of a bucket's n or w, once every shard of every member has done
@@ -90,7 +90,6 @@ final class QuorumChangeDriver {
             askShards(
                     end,
                     member,
-                    shard.rings().readRing().partitioner().all(),
                     isCopied -> {
                         replies.add(isCopied);
                         if (replies.size() == members.size()) {
@@ -100,28 +99,32 @@ final class QuorumChangeDriver {
         }
     }
 
-    private void askShards(
+    private void askShards(Command.ClearEarlierN end, NodeId member, Consumer<Boolean> listener) {
+        PeerShards.visitAll(
+                shard.rings().readRing().partitioner().all(),
+                (partition, next) ->
+                        askShard(end, member, partition, next, () -> listener.accept(false)),
+                () -> listener.accept(true));
+    }
+
+    private void askShard(
             Command.ClearEarlierN end,
             NodeId member,
-            List<PartitionId> partitions,
-            Consumer<Boolean> listener) {
-        PartitionId first = partitions.getFirst();
-        Consumer<PeerReply.Copied> onReply =
-                reply -> {
-                    List<PartitionId> rest =
-                            new ShardMap(reply.shardCount()).withoutShardOf(first, partitions);
-                    if (reply.isCopied() && !rest.isEmpty()) {
-                        askShards(end, member, rest, listener);
-                    } else {
-                        listener.accept(reply.isCopied());
-                    }
-                };
+            PartitionId partition,
+            IntConsumer onCopied,
+            Runnable otherwise) {
         new PeerCall(shard, member, TIMEOUT_NANOS)
                 .send(
                         id ->
                                 new PeerRequest.IsCopied(
-                                        id, end.at(), first, end.bucket(), end.checkId()),
-                        onReply,
-                        _ -> listener.accept(false));
+                                        id, end.at(), partition, end.bucket(), end.checkId()),
+                        reply -> {
+                            if (reply.isCopied()) {
+                                onCopied.accept(reply.shardCount());
+                            } else {
+                                otherwise.run();
+                            }
+                        },
+                        _ -> otherwise.run());
     }
 }

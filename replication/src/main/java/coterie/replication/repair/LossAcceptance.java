@@ -3,13 +3,14 @@ package coterie.replication.repair;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PeerShards;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.ShardMap;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,27 +50,31 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
                         .filter(shard().rings().topology()::hasMember)
                         .toList();
         pendingCalls = members.size();
-        members.forEach(member -> send(member, shard().rings().readRing().partitioner().all()));
+        for (NodeId member : members) {
+            PeerShards.visitAll(
+                    shard().rings().readRing().partitioner().all(),
+                    (partition, next) -> send(member, partition, next),
+                    this::onMemberDone);
+        }
     }
 
-    private void send(NodeId member, List<PartitionId> remaining) {
-        if (remaining.isEmpty()) {
-            if (--pendingCalls == 0) {
-                finish(result());
-            }
-            return;
-        }
+    private void send(NodeId member, PartitionId partition, IntConsumer next) {
         call(
                 member,
-                id -> new PeerRequest.AcceptLoss(id, shard().epoch(), remaining.getFirst(), bucket),
+                id -> new PeerRequest.AcceptLoss(id, shard().epoch(), partition, bucket),
                 reply -> {
                     hadLoss |= reply.hadLoss();
                     hasLostStrongKeys |= reply.hasLostStrongKeys();
                     lacksStrongKeys |= reply.lacksStrongKeys();
-                    ShardMap shards = new ShardMap(reply.shardCount());
-                    send(member, shards.withoutShardOf(remaining.getFirst(), remaining));
+                    next.accept(reply.shardCount());
                 },
-                _ -> send(member, List.of()));
+                _ -> onMemberDone());
+    }
+
+    private void onMemberDone() {
+        if (--pendingCalls == 0) {
+            finish(result());
+        }
     }
 
     /**

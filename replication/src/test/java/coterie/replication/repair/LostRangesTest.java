@@ -190,6 +190,25 @@ class LostRangesTest {
     }
 
     @Test
+    void peerIsAskedAboutTheNThatIsBeingAssessed() {
+        setBucketN(2);
+        review(LOCAL_COPIES);
+        n1.replyVerified(second, false);
+
+        assertThat(n1.sent(IsWhole.class)).extracting(IsWhole::n).containsExactly(2, 3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, false", "3, true"})
+    void replicaIsWholeOnlyForALargerNThanItHasLost(int n, boolean isWhole) {
+        n1.mark(LossMarker.upTo(2, partition));
+        Epoch epoch = n1.context.epoch();
+
+        assertThat(n1.serve(new IsWhole(1, epoch, partition, n)))
+                .isEqualTo(new RepairReply.Verified(1, epoch, isWhole));
+    }
+
+    @Test
     void lostRangeStaysLostAfterAnotherSalvage() {
         List.of(LossMarker.upTo(Replicas.MAX_COUNT, partition), LOCAL_COPIES.in(partition))
                 .forEach(n1::mark);

@@ -18,6 +18,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.repair.LossAcceptance;
 import coterie.replication.strong.register.Register;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.RegisterRequest;
@@ -28,6 +29,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
 import coterie.storage.ShardTable;
 import coterie.storage.table.RegisterRowReader;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -389,6 +391,20 @@ class StrongRepairTest {
         assertThat(cluster.membership().epoch()).isEqualTo(new Epoch(2));
         cluster.crash("n1");
         assertThat(read(cluster, "n2", "k")).isEqualTo("v");
+    }
+
+    @Test
+    void acceptanceLearnsOfAnotherMembersUnrepairedKey() {
+        putOrDelete(cluster, "n1", "k", "v");
+        cluster.corrupt("n2", key("k"));
+        cluster.crash("n3");
+        sweep(cluster, List.of("n2"));
+        List<LossAcceptance.Result> results = new ArrayList<>();
+
+        cluster.node("n1").repair().acceptLosses(1_000_000_000L, results::add);
+        cluster.advanceMillis(1_100);
+
+        assertThat(results).containsExactly(LossAcceptance.Result.STRONG_KEYS_REMAIN);
     }
 
     @Test
