@@ -567,7 +567,7 @@
             </properties>
         </profile>
         <profile>
-            <!-- The default tier omits the tests of three modules. The next four profiles override this one. -->
+            <!-- The default tier omits the tests of two modules. The next four profiles override this one. -->
             <id>default-tests</id>
             <activation>
                 <property>

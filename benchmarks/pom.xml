@@ -12,12 +12,6 @@
     <name>Coterie benchmarks</name>
     <description>Micro-benchmarks, end-to-end load, long simulations; and the tests that see every module</description>
 
-    <properties>
-        <!-- This module's tests belong to the CI tier, even without its tag. -->
-        <maven.test.skip>${default.tier}</maven.test.skip>
-        <groups/>
-    </properties>
-
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>

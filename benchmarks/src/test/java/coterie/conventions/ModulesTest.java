@@ -15,7 +15,6 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * each library is confined to specific packages.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("ci")
 class ModulesTest {
     private static final DescribedPredicate<JavaClass> JDK_AND_JSPECIFY =
             resideInAnyPackage("java..", "javax..", "org.jspecify..");

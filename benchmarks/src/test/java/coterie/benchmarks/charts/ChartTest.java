@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
 import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -18,6 +19,7 @@ import org.w3c.dom.Document;
 import org.xml.sax.InputSource;
 
 @Isolated("sets the default locale")
+@Tag("ci")
 class ChartTest {
 
     @TempDir private Path directory;

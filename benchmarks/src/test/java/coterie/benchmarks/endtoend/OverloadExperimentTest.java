@@ -3,8 +3,10 @@ package coterie.benchmarks.endtoend;
 import static coterie.benchmarks.endtoend.OverloadExperiment.secondsUntilRecovered;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class OverloadExperimentTest {
     @Test
     void recoveryStartsAfterTheLastSlowSecond() {

@@ -8,8 +8,10 @@ import coterie.benchmarks.load.ClientOperation;
 import coterie.benchmarks.load.OperationStats;
 import coterie.benchmarks.load.ServerResponse;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class SickNodeReportTest {
     @Test
     void aRequestCountsAsFailedOrAsSlowButNotAsBoth() {

@@ -7,8 +7,10 @@ import java.io.StringWriter;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class RoundsTest {
     private CpuCounters now = new CpuCounters(0, 0, 0, 0);
     private final Rounds rounds = new Rounds(Duration.ofSeconds(3), () -> now);

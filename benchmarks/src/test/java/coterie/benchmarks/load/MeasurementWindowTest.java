@@ -2,8 +2,10 @@ package coterie.benchmarks.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class MeasurementWindowTest {
 
     @Test

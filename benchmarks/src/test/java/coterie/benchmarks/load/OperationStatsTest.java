@@ -2,10 +2,12 @@ package coterie.benchmarks.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("ci")
 class OperationStatsTest {
     private static final ClientOperation READ = ClientOperation.read(1);
     private static final ClientOperation WRITE = ClientOperation.write(1, "context");

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class PreloadWorkloadTest {
     private static final ServerResponse ABSENT = new ServerResponse(404, 60, null, "not-found");
     private static final ServerResponse FAILED =

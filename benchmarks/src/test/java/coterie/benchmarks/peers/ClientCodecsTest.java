@@ -10,12 +10,14 @@ import coterie.benchmarks.load.WireProtocol;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests the codecs of the other stores. An error or a missing value must never count as a success,
  * wherever the response is split between reads.
  */
+@Tag("ci")
 class ClientCodecsTest {
     private static final PayloadGenerator VALUES =
             new PayloadGenerator(100, new SplittableRandom(1));

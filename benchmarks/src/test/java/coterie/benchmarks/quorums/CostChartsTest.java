@@ -14,8 +14,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class CostChartsTest {
     private static final CostBenchmarkRunner.Section THREE_NODES = section(3, NodeCondition.QUIET);
     private static final CostBenchmarkRunner.Section FIVE_NODES = section(5, NodeCondition.QUIET);

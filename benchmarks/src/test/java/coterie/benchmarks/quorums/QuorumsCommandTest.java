@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("ci")
 class QuorumsCommandTest {
 
     private final CommandRunner command = new CommandRunner(QuorumsCommand::new);

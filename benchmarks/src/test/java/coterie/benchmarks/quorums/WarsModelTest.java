@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.within;
 import coterie.advice.WarsModel;
 import java.util.SplittableRandom;
 import java.util.stream.DoubleStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("ci")
 class WarsModelTest {
     private static final int DRAWS = 100_000;
     private static final double[] ZERO_LATENCY = {0};

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -16,6 +17,7 @@ import picocli.CommandLine;
  * Checks the command's usage errors, and that the transcripts in the documentation match its
  * output.
  */
+@Tag("ci")
 class SimulateCommandTest {
 
     private static final Pattern DOCUMENTED_EXAMPLE =
