@@ -8,6 +8,7 @@ import coterie.cli.endtoend.network.ReverseProxy.Setup;
 import coterie.cli.testkit.Browser;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.client.Codec;
 import coterie.client.Coterie;
@@ -183,11 +184,82 @@ class ProxiesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"TYPICAL_NGINX, 412", "DOCUMENTED_NGINX, 204", "DOCUMENTED_HAPROXY, 502"})
+    @CsvSource({"TYPICAL_NGINX, 412", "DOCUMENTED_NGINX, 502", "DOCUMENTED_HAPROXY, 502"})
     void aStoredWriteWhoseResponseIsLostNeverGets412WithTheDocumentedSettings(
             Setup setup, int status) throws Exception {
+        String key = "/v1/strong/resent/" + setup;
+
+        assertThat(statusAfterLostResponse(setup, "PUT", key, "If-None-Match: *"))
+                .isEqualTo(status);
+
+        assertThat(send("GET", cluster.url(1) + key, "").body()).isEqualTo("$");
+    }
+
+    /** A second copy would be a sibling, which no client knows of and a delete could miss. */
+    @ParameterizedTest
+    @CsvSource({"TYPICAL_NGINX, 204, 2", "DOCUMENTED_NGINX, 502, 1", "DOCUMENTED_HAPROXY, 502, 1"})
+    void aWriteThatReachedANodeIsNotRepeatedWithTheDocumentedSettings(
+            Setup setup, int status, int copies) throws Exception {
+        String key = "/repeated/" + setup;
+
+        assertThat(statusAfterLostResponse(setup, "PUT", "/v1/kv" + key, "Coterie-W: all"))
+                .isEqualTo(status);
+
+        assertThat(cluster.api(1).getJson("/v1/siblings" + key).required("siblings"))
+                .hasSize(copies);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DOCUMENTED_NGINX, DELETE, 502",
+        "DOCUMENTED_HAPROXY, DELETE, 502",
+        "DOCUMENTED_NGINX, GET, 404"
+    })
+    void onlyAReadIsRepeatedAfterALostResponse(Setup setup, String method, int status)
+            throws Exception {
+        assertThat(statusAfterLostResponse(setup, method, "/v1/kv/repeated/none"))
+                .isEqualTo(status);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DOCUMENTED_NGINX, PUT, 204",
+        "DOCUMENTED_NGINX, GET, 404",
+        "DOCUMENTED_HAPROXY, PUT, 204"
+    })
+    void aRequestPassesTwoNodesThatAreDown(Setup setup, String method, int status)
+            throws Exception {
+        List<String> down = unusedAddresses();
+        String key = "/v1/kv/failover/" + setup + method;
+        try (ReverseProxy proxy =
+                new ReverseProxy(
+                        setup, directory, List.of(down.get(0), down.get(1), cluster.url(0)))) {
+
+            assertThat(status(method, proxy.url() + key, "value")).isEqualTo(status);
+
+            assertThat(send("GET", cluster.url(0) + key, "").body().equals("value"))
+                    .isEqualTo(method.equals("PUT"));
+        }
+    }
+
+    @Test
+    void nginxGivesUpWhenAllNodesAreDown() throws Exception {
+        try (ReverseProxy proxy =
+                new ReverseProxy(Setup.DOCUMENTED_NGINX, directory, unusedAddresses())) {
+            assertThat(status("PUT", proxy.url() + "/v1/kv/b/k", "value")).isEqualTo(502);
+            assertThat(status("GET", proxy.url() + "/v1/kv/b/k", "")).isEqualTo(502);
+        }
+    }
+
+    private static List<String> unusedAddresses() {
+        return NodeUnderTest.freePorts(3).stream().map(port -> "127.0.0.1:" + port).toList();
+    }
+
+    /** Sends a request through a proxy whose first node executes it, but does not respond. */
+    private static int statusAfterLostResponse(
+            Setup setup, String method, String path, String... headers) throws Exception {
         try (ServerSocket lossyRelay = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
-            FutureTask<Boolean> lost = new FutureTask<>(() -> dropResponseToPut(lossyRelay));
+            FutureTask<Boolean> lost = new FutureTask<>(() -> dropResponse(lossyRelay));
             Thread.startVirtualThread(lost);
             List<String> urls =
                     List.of(
@@ -195,19 +267,22 @@ class ProxiesTest {
                             cluster.url(1),
                             cluster.url(2));
             try (ReverseProxy proxy = new ReverseProxy(setup, directory, urls)) {
-                String key = "/v1/strong/resent/" + setup;
-
-                assertThat(status("PUT", proxy.url() + key, "$", "If-None-Match: *"))
-                        .isEqualTo(status);
-
+                int status =
+                        status(
+                                method,
+                                proxy.url() + path,
+                                method.equals("PUT") ? "$" : "",
+                                headers);
                 assertThat(lost.get()).isTrue();
-                assertThat(send("GET", cluster.url(1) + key, "").body()).isEqualTo("$");
+                return status;
             }
         }
     }
 
-    /** Relays health checks, and closes the connection once a node has responded to a PUT. */
-    private static boolean dropResponseToPut(ServerSocket lossyRelay) throws IOException {
+    /**
+     * Relays health checks, and closes the connection once a node has responded to anything else.
+     */
+    private static boolean dropResponse(ServerSocket lossyRelay) throws IOException {
         while (true) {
             try (Socket proxy = lossyRelay.accept();
                     Socket node =
@@ -215,13 +290,14 @@ class ProxiesTest {
                                     InetAddress.getLoopbackAddress(),
                                     URI.create(cluster.url(0)).getPort())) {
                 StringBuilder request = new StringBuilder();
-                while (!request.toString().matches("(?s)GET .*\r\n\r\n|PUT .*\r\n\r\n\\$")) {
+                while (!request.toString()
+                        .matches("(?s)(GET|DELETE) .*\r\n\r\n|PUT .*\r\n\r\n\\$")) {
                     int next = proxy.getInputStream().read();
                     assertThat(next).isNotNegative();
                     request.append((char) next);
                 }
                 node.getOutputStream().write(request.toString().getBytes(ISO_8859_1));
-                if (request.charAt(0) == 'P') {
+                if (request.indexOf(" /health/") < 0) {
                     return node.getInputStream().read() >= 0;
                 }
                 proxy.getOutputStream().write(node.getInputStream().readAllBytes());
