@@ -23,6 +23,8 @@ class _Requests:
         self._sender = sender
         self._items: list[Item] = []
         self._results: list[BatchResult[Any]] = []
+        # What the last send left, until a request is added.
+        self._failed: list[Item] = []
         # A later write of these keys is not resent, because the repeated read would see it.
         self._read_keys: set[tuple[str, str]] = set()
 
@@ -73,7 +75,7 @@ class _Requests:
     ) -> BatchResult[MapValue]:
         """Adds an update of a map. Its result has no value.
 
-        After an unknown outcome, only the next `send` repeats it. Its increments then need `once` to count once.
+        After an unknown outcome, only another `send` repeats it. Its increments then need `once` to count once.
         """
         require("the bucket", bucket, (MapBucket, AsyncMapBucket), "the result of maps()")
         removals = dict(remove=remove, disable=disable, clear=clear)
@@ -107,18 +109,19 @@ class _Requests:
             is_repeatable = source._sender.may_resend and not is_unsafe
             self._items.append(Item(source, result, line, value, op == "get", is_repeatable))
         self._results.append(result)
+        self._failed = []
         return result
 
     async def _send(self, timeout: Duration | None, or_fail: bool) -> list[BatchResult[Any]]:
         sender, items, results = self._sender.within(timeout), self._items, self._results
+        if not results:
+            items, results = self._failed, [item.result for item in self._failed]
         try:
-            self._items, self._results, self._read_keys = [], [], set()
+            self._items, self._results, self._failed, self._read_keys = [], [], [], set()
             await send_batch(sender, items)
         finally:
-            # They precede what was added in the meantime.
-            kept = [item for item in items if not item.has_succeeded()]
-            self._items[:0], self._results[:0] = kept, [item.result for item in kept]
-            self._read_keys.update((item.bucket.name, item.result.key) for item in kept if item.is_read)
+            if not self._results:
+                self._failed += [item for item in items if not item.has_succeeded()]
         if or_fail and (error := copy(next((result.error for result in results if result.error), None))):
             # The error is about the whole call, whose other writes may have succeeded.
             error.may_have_applied = any(item.is_unknown() or not (item.is_read or item.result.error) for item in items)
@@ -130,9 +133,9 @@ class AsyncBatch(_Requests):
     """Requests for ordinary keys and maps. A batch is not atomic. Requests for the same key run in order."""
 
     async def send(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:
-        """Sends the batch's requests, and returns a result for each, failed or not.
+        """Sends the requests added since the last call, and returns a result for each, failed or not.
 
-        However the call ends, the batch keeps exactly those that have not succeeded, and the next call sends them.
+        If none were added, it sends those that have not succeeded in the last call, however that ended.
         """
         return await self._send(timeout, or_fail=False)
 
@@ -145,9 +148,9 @@ class Batch(_Requests):
     """Requests for ordinary keys and maps. A batch is not atomic. Requests for the same key run in order."""
 
     def send(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:
-        """Sends the batch's requests, and returns a result for each, failed or not.
+        """Sends the requests added since the last call, and returns a result for each, failed or not.
 
-        However the call ends, the batch keeps exactly those that have not succeeded, and the next call sends them.
+        If none were added, it sends those that have not succeeded in the last call, however that ended.
         """
         return run(self._send(timeout, or_fail=False))
 

@@ -113,6 +113,9 @@ class Calls(TestCase):
             batch.get(self.plain, "k")
         batch.get(client.maps(self.name, options=Options(r=9)), "k")
         self.assertEqual([each.error and each.error.code for each in batch.send()], [None] * 1001 + ["invalid-quorum"])
+        self.assertEqual([each.error and each.error.code for each in batch.send()], ["invalid-quorum"])
+        self.assertEqual([batch.get(self.plain, "k")], batch.send_or_fail())
+        batch.get(client.maps(self.name, options=Options(r=9)), "k")
         batch.add(self.plain, "k", 1)
         with self.assertRaises(CoterieError) as failure:
             batch.send_or_fail()

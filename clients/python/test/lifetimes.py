@@ -323,7 +323,7 @@ class Asyncio(Shared.Rules):
                 self.assertEqual((lock.is_held, len(logs.records)), (False, 1))
         await asyncio.to_thread(self.node.released.wait)
 
-    async def test_a_cancelled_batch_keeps_its_requests_ahead_of_later_ones(self) -> None:
+    async def test_a_request_that_is_added_during_a_send_begins_a_new_batch(self) -> None:
         batch = self.client.batch()
         first = batch.add(self.bucket, "k", 1)
         task = await self.start(batch.send)
@@ -331,7 +331,7 @@ class Asyncio(Shared.Rules):
         task.cancel()
         await asyncio.wait([task])
         self.assertEqual((first.error.code, first.error.may_have_applied), ("cancelled", True))
-        self.assertEqual(await batch.send(timeout=0), [first, second])
+        self.assertEqual(await batch.send(timeout=0), [second])
 
 
 logging.getLogger("coterie").setLevel(logging.ERROR)

@@ -18,10 +18,15 @@ interface Fields {
 
 /**
  * Many requests for ordinary keys and maps. It is not atomic, but requests for the same key run in order.
- * It keeps exactly the requests that have not succeeded, so sending it again sends only those.
+ * Sending it again sends the requests that have not succeeded, and any new ones. If there are none, it sends the whole
+ * batch again. Adding a request after a send begins a new batch, without the requests that succeed.
  */
 export class Batch {
+  /** The requests that have not succeeded. */
   private items: Item[] = [];
+  /** The requests of the first send after the last addition. */
+  private sent: Item[] = [];
+  private hasAdditions = false;
   /** A later write of these keys is not resent, because the repeated read would see it. */
   private readKeys = new Set<string>();
   private sending: Promise<unknown> | undefined;
@@ -80,8 +85,12 @@ export class Batch {
   }
 
   private async sendWith(sender: BatchSender): Promise<BatchResult[]> {
+    const isRepetition = !this.hasAdditions;
+    this.hasAdditions = false;
     // Until an earlier call has ended, it is unknown which requests are left.
     while (this.sending) await sender.scope.deadline.bound(this.sending);
+    if (!isRepetition) this.sent = [...this.items];
+    else if (this.items.length === 0) this.items = [...this.sent];
     const results = sender.send([...this.items]).finally(() => {
       this.items = this.items.filter((item) => !sender.hasSucceeded(item));
       this.readKeys = new Set(this.items.filter((item) => item.isRead).map((item) => item.id));
@@ -106,6 +115,7 @@ export class Batch {
     if (isRead) this.readKeys.add(id);
     const isRepeatable = bucket.resends && !(fields?.overwrite || fields?.op === "update" || this.readKeys.has(id));
     const line = fields && json().encode({ ...bucket.keyFields(key), ...fields });
+    this.hasAdditions = true;
     this.items.push({ bucket, key, id, isRead, isRepeatable, line, base64: fields?.base64 });
     return this;
   }
