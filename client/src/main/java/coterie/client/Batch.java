@@ -59,13 +59,15 @@ public final class Batch {
 
     private long nextPosition;
 
+    /** The requests of the first send after the last addition. Null until that send. */
+    private @Nullable List<Item> sent;
+
     Batch(Coterie client) {
         this.client = client;
     }
 
     /** Adds a {@linkplain Bucket#get read}. */
     public Batch get(Bucket<?> bucket, String key) {
-
         return append("get", bucket, key, null, null);
     }
 
@@ -100,8 +102,7 @@ public final class Batch {
     public <T> Batch delete(Bucket<T> bucket, Versioned<T> previous) {
         if (previous.version() == null) {
             // A delete without a context would also remove values written after the read.
-            pending.put(nextPosition++, new Item(bucket, previous.key(), false, true, null, null));
-            return this;
+            return append(new Item(bucket, previous.key(), false, true, null, null));
         }
         return append("delete", bucket, previous.key(), previous.version(), null);
     }
@@ -119,10 +120,8 @@ public final class Batch {
         ObjectNode entry = newEntry("update", maps.bucket(), key);
         MapChanges.of(changes, () -> UUID.randomUUID().toString()).addTo(entry);
         maps.bucket().expiry().addTo(entry);
-        pending.put(
-                nextPosition++,
+        return append(
                 new Item(maps.bucket(), key, false, false, null, (entry + "\n").getBytes(UTF_8)));
-        return this;
     }
 
     private static ObjectNode newEntry(String op, Bucket<?> bucket, String key) {
@@ -152,8 +151,7 @@ public final class Batch {
             bucket.expiry().addTo(entry);
         }
         boolean isRead = entry.path("op").asText().equals("get");
-        pending.put(
-                nextPosition++,
+        return append(
                 new Item(
                         bucket,
                         key,
@@ -161,6 +159,11 @@ public final class Batch {
                         !entry.has("overwrite"),
                         value,
                         (entry + "\n").getBytes(UTF_8)));
+    }
+
+    private Batch append(Item item) {
+        pending.put(nextPosition++, item);
+        sent = null;
         return this;
     }
 
@@ -170,14 +173,21 @@ public final class Batch {
      * of maps are not resent after an unknown outcome. The options of the client that created the
      * batch apply.
      *
-     * <p>The batch keeps exactly the requests that have not succeeded, also if the call is
-     * cancelled or still running. Calling this again sends only those, and any that were added
-     * since.
+     * <p>Calling this again sends the requests that have not succeeded, also if the earlier call is
+     * cancelled or still running, and any that were added since. If there are none, it sends the
+     * whole batch again. Adding a request after a send begins a new batch, without the requests
+     * that succeed.
      *
      * @return a result for each request of this call, in order; check each one, because the future
      *     does not fail
      */
     public CompletableFuture<List<Result>> send() {
+        if (sent == null) {
+            sent = List.copyOf(pending.values());
+        } else if (pending.isEmpty()) {
+            // At new positions, which a late success of an earlier call does not remove.
+            sent.forEach(item -> pending.put(nextPosition++, item));
+        }
         List<Long> positions = new ArrayList<>();
         List<Item> items = new ArrayList<>();
         // A later write of these keys is not resent, because the repeated read would see it.
@@ -190,17 +200,19 @@ public final class Batch {
             positions.add(position);
             items.add(!item.isRead() && readKeys.contains(key) ? item.asUnrepeatable() : item);
         });
-        return new BatchSender(client, items, i -> pending.remove(positions.get(i))).send();
+        return Cancellation.write(
+                new BatchSender(client, items, i -> pending.remove(positions.get(i))).send());
     }
 
     /** Like {@link #send}, but fails with the first request's failure, if there is one. */
     public CompletableFuture<List<Result>> sendOrFail() {
-        return Cancellation.map(
-                send(),
-                results -> {
-                    results.forEach(Result::requireSuccess);
-                    return results;
-                });
+        return Cancellation.write(
+                Cancellation.map(
+                        send(),
+                        results -> {
+                            results.forEach(Result::requireSuccess);
+                            return results;
+                        }));
     }
 
     /** The result of one request. */

@@ -96,12 +96,13 @@ public final class Bucket<T> {
      * @return the new expiry time, or empty if the key has no value
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
-        return Cancellation.map(
-                client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key))),
-                response -> {
-                    client.failIfPartialIsRejected(response.isPartial());
-                    return WriteExpiry.reportedExpiry(response);
-                });
+        return Cancellation.write(
+                Cancellation.map(
+                        client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key))),
+                        response -> {
+                            client.failIfPartialIsRejected(response.isPartial());
+                            return WriteExpiry.reportedExpiry(response);
+                        }));
     }
 
     /**
@@ -159,7 +160,7 @@ public final class Bucket<T> {
      * Versioned#isPartial partial} if the read was.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
-        return update(key, change, Runnable::run);
+        return Cancellation.write(update(key, change, Runnable::run));
     }
 
     CompletableFuture<Versioned<T>> update(
@@ -194,17 +195,21 @@ public final class Bucket<T> {
      */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
         RoundedReads.requireExact(previous);
-        return Cancellation.map(
-                sendRepeatable(
-                        expiry.addTo(request("PUT", previous.key()))
-                                .with(CONTEXT_HEADER, previous.version())
-                                .with(OVERWRITE_HEADER, previous.version() == null ? "false" : null)
-                                .withBody(codec.contentType(), codec.encode(value))),
-                response ->
-                        new Versioned<>(
-                                previous.key(),
-                                Optional.of(value),
-                                expiry.requireExpiryApplied(response).header(CONTEXT_HEADER)));
+        return Cancellation.write(
+                Cancellation.map(
+                        sendRepeatable(
+                                expiry.addTo(request("PUT", previous.key()))
+                                        .with(CONTEXT_HEADER, previous.version())
+                                        .with(
+                                                OVERWRITE_HEADER,
+                                                previous.version() == null ? "false" : null)
+                                        .withBody(codec.contentType(), codec.encode(value))),
+                        response ->
+                                new Versioned<>(
+                                        previous.key(),
+                                        Optional.of(value),
+                                        expiry.requireExpiryApplied(response)
+                                                .header(CONTEXT_HEADER))));
     }
 
     private CompletableFuture<Response> sendRepeatable(Request write) {
@@ -229,11 +234,15 @@ public final class Bucket<T> {
      * partial}.
      */
     public CompletableFuture<Versioned<T>> overwrite(String key, T value) {
-        return replaceAll(
-                expiry.addTo(request("PUT", key))
-                        .withBody(codec.contentType(), codec.encode(value)),
-                response ->
-                        replaced(key, Optional.of(value), expiry.requireExpiryApplied(response)));
+        return Cancellation.write(
+                replaceAll(
+                        expiry.addTo(request("PUT", key))
+                                .withBody(codec.contentType(), codec.encode(value)),
+                        response ->
+                                replaced(
+                                        key,
+                                        Optional.of(value),
+                                        expiry.requireExpiryApplied(response))));
     }
 
     /**
@@ -241,12 +250,13 @@ public final class Bucket<T> {
      * and also fails if no primary was read.
      */
     public CompletableFuture<Versioned<T>> delete(String key) {
-        return replaceAll(
-                request("DELETE", key),
-                response ->
-                        response.isMissingKey()
-                                ? new Versioned<>(key, Optional.empty(), null)
-                                : replaced(key, Optional.empty(), response.successful()));
+        return Cancellation.write(
+                replaceAll(
+                        request("DELETE", key),
+                        response ->
+                                response.isMissingKey()
+                                        ? new Versioned<>(key, Optional.empty(), null)
+                                        : replaced(key, Optional.empty(), response.successful())));
     }
 
     private Versioned<T> replaced(String key, Optional<T> value, Response response) {
@@ -323,14 +333,16 @@ public final class Bucket<T> {
             // A delete without a context would also remove values written after the read.
             return CompletableFuture.completedFuture(previous);
         }
-        return Cancellation.map(
-                sendRepeatable(
-                        request("DELETE", previous.key()).with(CONTEXT_HEADER, previous.version())),
-                response ->
-                        new Versioned<>(
-                                previous.key(),
-                                Optional.empty(),
-                                response.successful().header(CONTEXT_HEADER)));
+        return Cancellation.write(
+                Cancellation.map(
+                        sendRepeatable(
+                                request("DELETE", previous.key())
+                                        .with(CONTEXT_HEADER, previous.version())),
+                        response ->
+                                new Versioned<>(
+                                        previous.key(),
+                                        Optional.empty(),
+                                        response.successful().header(CONTEXT_HEADER))));
     }
 
     /**

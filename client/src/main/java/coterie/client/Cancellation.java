@@ -20,6 +20,21 @@ final class Cancellation {
         return result;
     }
 
+    /**
+     * The future that the caller of a write gets. Only cancelling it ends the write: a caller who
+     * stops waiting, as with {@code completeOnTimeout}, still expects the write to take effect.
+     */
+    static <A> CompletableFuture<A> write(CompletableFuture<A> call) {
+        CompletableFuture<A> result = call.copy();
+        var unused =
+                result.whenComplete((value, failure) -> {
+                    if (result.isCancelled()) {
+                        call.cancel(false);
+                    }
+                });
+        return result;
+    }
+
     /** Like {@link #map}, without a value. */
     static <A> CompletableFuture<Void> accept(CompletableFuture<A> source, Consumer<A> action) {
         CompletableFuture<Void> result = source.thenAccept(action);

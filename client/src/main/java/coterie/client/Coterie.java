@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  * the end. No method blocks, and futures fail with a {@link CoterieException}. {@link #blocking}
  * returns a view that waits.
  *
- * <p>Cancelling a future that the client has returned, or ending it with {@link
- * CompletableFuture#orTimeout}, ends the whole call. A write that was already sent may still take
- * effect.
+ * <p>Cancelling a future that the client has returned ends the whole call, but a write that was
+ * already sent may still take effect. Completing the future in another way, as {@link
+ * CompletableFuture#orTimeout} does, ends a read or the acquisition of a lock, and lets a write
+ * continue.
  */
 public final class Coterie implements AutoCloseable {
 
@@ -401,16 +402,18 @@ public final class Coterie implements AutoCloseable {
      */
     public CompletableFuture<JsonNode> updateProperties(String bucket, PropertyChanges changes) {
         Request request = Request.of("PATCH", "/v1/buckets/" + Request.escape(bucket));
-        return Cancellation.map(
-                send(request.withBody("application/json", changes.toJson())),
-                response -> response.document());
+        return Cancellation.write(
+                Cancellation.map(
+                        send(request.withBody("application/json", changes.toJson())),
+                        response -> response.document()));
     }
 
     /** Resets a bucket's properties to the defaults. Its keys stay. */
     public CompletableFuture<Void> deleteProperties(String bucket) {
-        return Cancellation.accept(
-                send(Request.of("DELETE", "/v1/buckets/" + Request.escape(bucket))),
-                Response::successful);
+        return Cancellation.write(
+                Cancellation.accept(
+                        send(Request.of("DELETE", "/v1/buckets/" + Request.escape(bucket))),
+                        Response::successful));
     }
 
     /** Begins a batch of requests for ordinary keys. */
@@ -432,7 +435,7 @@ public final class Coterie implements AutoCloseable {
      */
     public CompletableFuture<Void> transact(
             List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
-        return transact(keys, body, Runnable::run);
+        return Cancellation.write(transact(keys, body, Runnable::run));
     }
 
     CompletableFuture<Void> transact(
@@ -462,7 +465,12 @@ public final class Coterie implements AutoCloseable {
 
     /** Sends any request of the HTTP API. An error response is returned, not thrown. */
     public CompletableFuture<Response> send(Request request) {
-        return send(request, CallPlan.of(request));
+        return forCaller(request, send(request, CallPlan.of(request)));
+    }
+
+    private static CompletableFuture<Response> forCaller(
+            Request request, CompletableFuture<Response> call) {
+        return request.isRead() ? call : Cancellation.write(call);
     }
 
     /** Begins a watch, the read of a feed's page, or the acquisition of a lock. */
@@ -539,7 +547,7 @@ public final class Coterie implements AutoCloseable {
      * demand, and reading it blocks.
      */
     public CompletableFuture<Response> open(Request request) {
-        return send(request, RequestDispatcher.Mode.STREAMED);
+        return forCaller(request, send(request, RequestDispatcher.Mode.STREAMED));
     }
 
     /**

@@ -71,7 +71,7 @@ public final class Lock implements AutoCloseable {
 
     /** Extends the lease. Fails with the code {@code locked} or {@code lost} if it has ended. */
     public CompletableFuture<Void> renew() {
-        return renew(client);
+        return Cancellation.write(renew(client));
     }
 
     private CompletableFuture<Void> renew(Coterie renewalClient) {

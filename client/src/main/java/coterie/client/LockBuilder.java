@@ -83,8 +83,8 @@ public final class LockBuilder {
 
     /**
      * Acquires the lock. Fails with the code {@code locked} if another owner still holds it, or
-     * with the last error if the wait ends during an outage. If the call fails or is cancelled, a
-     * lease that it may have obtained is released in the background.
+     * with the last error if the wait ends during an outage. If the call fails or the caller ends
+     * it, a lease that it may have obtained is released in the background.
      */
     public CompletableFuture<Lock> acquire() {
         Consumer<CoterieException> callback = onLoss;
@@ -118,6 +118,7 @@ public final class LockBuilder {
          */
         private volatile boolean mayHaveUnknownLease;
 
+        private volatile @Nullable Lock confirmed;
         private boolean isAbandoned;
 
         Acquisition(Function<Lock, CompletableFuture<Lock>> confirm) {
@@ -128,7 +129,8 @@ public final class LockBuilder {
             CompletableFuture<Lock> result = call.repeat(this::step);
             var unused =
                     result.whenComplete((lock, failure) -> {
-                        if (failure != null) {
+                        // The caller may have completed the future, as completeOnTimeout does.
+                        if (failure != null || lock == null || !lock.equals(confirmed)) {
                             cleanUp();
                         }
                     });
@@ -144,7 +146,11 @@ public final class LockBuilder {
                 granted = Cancellation.compose(releaseUnknownLease(), ignored -> request());
             }
             return Cancellation.map(
-                    Cancellation.compose(granted, this::confirmOrDiscard), Optional::of);
+                    Cancellation.compose(granted, this::confirmOrDiscard),
+                    lock -> {
+                        confirmed = lock;
+                        return Optional.of(lock);
+                    });
         }
 
         private CompletableFuture<Lock> confirmOrDiscard(Lock lock) {

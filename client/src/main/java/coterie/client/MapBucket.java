@@ -87,24 +87,28 @@ public final class MapBucket {
     public CompletableFuture<Void> update(String key, Consumer<MapChanges> changes) {
         MapChanges update = MapChanges.of(changes, client::requestId);
         if (!update.needsContext()) {
-            return send(client, key, update);
+            return Cancellation.write(send(client, key, update));
         }
         // An explicit R would turn the overlap off.
-        return Cancellation.compose(
-                client.withoutHeaders(List.of("Coterie-R"))
-                        .send(bucket.request("HEAD", key).with(Bucket.OVERLAP_HEADER, "true")),
-                read -> {
-                    if (read.partialRead() != null) {
-                        return send(client.withoutResends(), key, update);
-                    }
-                    update.limitRemovalsTo(read.header(Bucket.CONTEXT_HEADER));
-                    CompletableFuture<Void> sent =
-                            update.isEmpty()
-                                    ? CompletableFuture.completedFuture(null)
-                                    : send(client, key, update);
-                    return Cancellation.accept(
-                            sent, ignored -> client.failIfPartialIsRejected(read.isPartial()));
-                });
+        return Cancellation.write(
+                Cancellation.compose(
+                        client.withoutHeaders(List.of("Coterie-R"))
+                                .send(
+                                        bucket.request("HEAD", key)
+                                                .with(Bucket.OVERLAP_HEADER, "true")),
+                        read -> {
+                            if (read.partialRead() != null) {
+                                return send(client.withoutResends(), key, update);
+                            }
+                            update.limitRemovalsTo(read.header(Bucket.CONTEXT_HEADER));
+                            CompletableFuture<Void> sent =
+                                    update.isEmpty()
+                                            ? CompletableFuture.completedFuture(null)
+                                            : send(client, key, update);
+                            return Cancellation.accept(
+                                    sent,
+                                    ignored -> client.failIfPartialIsRejected(read.isPartial()));
+                        }));
     }
 
     private CompletableFuture<Void> send(Coterie view, String key, MapChanges update) {

@@ -48,7 +48,7 @@ final class PrefixDelete {
 
     private CompletableFuture<Long> start() {
         deletePage();
-        return result;
+        return Cancellation.write(result);
     }
 
     /** Uses callbacks, because a chain of composed futures would grow with the number of pages. */

@@ -67,9 +67,10 @@ public final class StrongBucket<T> {
      * @return the new expiry time, or empty if the key has no value
      */
     public CompletableFuture<Optional<Instant>> touch(String key, Duration ttl) {
-        return Cancellation.map(
-                client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key))),
-                WriteExpiry::reportedExpiry);
+        return Cancellation.write(
+                Cancellation.map(
+                        client.send(WriteExpiry.after(ttl).addTo(request("PATCH", key))),
+                        WriteExpiry::reportedExpiry));
     }
 
     /**
@@ -174,7 +175,7 @@ public final class StrongBucket<T> {
      * again, for up to about half a minute.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
-        return update(key, change, Runnable::run);
+        return Cancellation.write(update(key, change, Runnable::run));
     }
 
     CompletableFuture<Versioned<T>> update(
@@ -285,15 +286,16 @@ public final class StrongBucket<T> {
                                         codec.encode(
                                                 Objects.requireNonNull(
                                                         value, "the value is null")));
-        return Cancellation.map(
-                client.send(completeRequest.with(Request.ID_HEADER, client.requestId())),
-                response ->
-                        versioned(
-                                key,
-                                value,
-                                value == null
-                                        ? response.successful()
-                                        : expiry.requireExpiryApplied(response)));
+        return Cancellation.write(
+                Cancellation.map(
+                        client.send(completeRequest.with(Request.ID_HEADER, client.requestId())),
+                        response ->
+                                versioned(
+                                        key,
+                                        value,
+                                        value == null
+                                                ? response.successful()
+                                                : expiry.requireExpiryApplied(response))));
     }
 
     private Versioned<T> versioned(String key, @Nullable T value, Response response) {

@@ -17,8 +17,9 @@ public record Tracked<R>(R result, boolean resent) {
     /** Runs writes that report their resends to the given listener. */
     static <R> CompletableFuture<Tracked<R>> of(Function<Runnable, CompletableFuture<R>> writes) {
         AtomicBoolean resent = new AtomicBoolean();
-        return Cancellation.map(
-                writes.apply(() -> resent.set(true)),
-                result -> new Tracked<>(result, resent.get()));
+        return Cancellation.write(
+                Cancellation.map(
+                        writes.apply(() -> resent.set(true)),
+                        result -> new Tracked<>(result, resent.get())));
     }
 }

@@ -73,6 +73,7 @@ public final class Transaction {
                 commitAttempts++ > 0
                         ? client.send(request, RequestDispatcher.Mode.SENT_BEFORE)
                         : client.send(request);
-        return Cancellation.map(sent, response -> response.document().path("version").asText());
+        return Cancellation.write(
+                Cancellation.map(sent, response -> response.document().path("version").asText()));
     }
 }

@@ -14,6 +14,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -116,6 +117,72 @@ class EndingTest {
                 () -> client.transact(List.of(key), tx -> tx.put(key, "v")));
     }
 
+    /** Ways to stop waiting. The timeouts of CompletableFuture call these methods. */
+    private static void stopWaiting(CompletableFuture<?> call, boolean isExceptional) {
+        assertThat(
+                        isExceptional
+                                ? call.completeExceptionally(new TimeoutException())
+                                : call.complete(null))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void everyWriteContinuesWhenItsCallerStopsWaiting(boolean isExceptional)
+            throws InterruptedException {
+        node.documents.put("/v1/snapshot", "{'keys':[{'key':'k'}]}");
+        node.documents.put("/v1/locks/l", "{'token':1}");
+        StrongKey<String> key = strong.key("k");
+        List<Supplier<CompletableFuture<?>>> writes =
+                List.of(
+                        () -> bucket.put(SEEN, "v"),
+                        () -> bucket.add("k", "v"),
+                        () -> bucket.overwrite("k", "v"),
+                        () -> bucket.update("k", old -> "v"),
+                        () -> bucket.delete("k"),
+                        () -> bucket.delete(SEEN),
+                        () -> bucket.touch("k", HOUR),
+                        () -> bucket.deleteByPrefix("k"),
+                        () -> bucket.tracked(view -> view.add("k", "v")),
+                        () -> strong.put(SEEN, "v"),
+                        () -> strong.update("k", old -> "v"),
+                        () -> strong.delete("k"),
+                        () -> strong.touch("k", HOUR),
+                        () -> strong.deleteAll(),
+                        () -> maps.update("k", map -> map.enable("a")),
+                        () -> maps.update("k", map -> map.clear("a").once()),
+                        () -> client.transaction().commit(),
+                        () -> client.transact(List.of(key), tx -> tx.put(key, "v")),
+                        () -> client.batch().add(bucket, "k", "v").send(),
+                        () -> client.batch().add(bucket, "k", "v").sendOrFail(),
+                        () -> client.updateProperties("b", PropertyChanges.NONE),
+                        () -> client.deleteProperties("b"),
+                        () -> client.send(Request.of("POST", "/v1/any")),
+                        () -> client.open(Request.of("POST", "/v1/any")));
+        node.holds = line -> line.equals("GET /held");
+        for (var write : writes) {
+            node.received.clear();
+            var held = client.send(Request.of("GET", "/held"));
+            node.awaitCount("/held", 1);
+            stopWaiting(write.get(), isExceptional);
+            held.cancel(false);
+            node.awaitMatch("(?!POST /v1/snapshot)(PUT|POST|PATCH|DELETE) .*");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLockIsReleasedWhenItsCallerStopsWaiting(boolean isExceptional)
+            throws InterruptedException {
+        node.documents.put("/v1/locks/l", "{'token':1}");
+        node.holds = line -> line.startsWith("POST");
+        var acquisition = client.lock("l").owner("me").acquire();
+        node.awaitCount("POST", 1);
+        stopWaiting(acquisition, isExceptional);
+        node.resumed.complete(null);
+        node.awaitCount("DELETE /v1/locks/l", 1);
+    }
+
     @Test
     void theCheckBeforeAResendEndsWithItsWrite() throws InterruptedException {
         node.respondWith("drop");
@@ -145,6 +212,20 @@ class EndingTest {
                 .extracting(Batch.Result::key)
                 .containsExactly("b", "c");
         assertThat(node.count("POST")).isEqualTo(4);
+    }
+
+    @Test
+    void anAdditionAfterASendDropsOnlyTheRequestsThatHaveSucceeded() {
+        node.respondWith("200 {'status':204}\n{'status':409,'problem':{}}");
+        node.documents.put("/v1/batch", "{'status':204}\n{'status':204}");
+        Batch batch = client.batch().add(bucket, "a", "v").add(bucket, "b", "v");
+        batch.send().join();
+        batch.add(bucket, "c", "v");
+        for (int round = 0; round < 2; round++) {
+            assertThat(batch.sendOrFail().join())
+                    .extracting(Batch.Result::key)
+                    .containsExactly("b", "c");
+        }
     }
 
     @Test

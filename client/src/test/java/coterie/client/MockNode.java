@@ -82,6 +82,12 @@ final class MockNode implements AutoCloseable {
         }
     }
 
+    synchronized void awaitMatch(String regex) throws InterruptedException {
+        while (received.stream().noneMatch(request -> request.line().matches(regex))) {
+            wait();
+        }
+    }
+
     private synchronized void add(Received request) {
         received.add(request);
         notifyAll();
