@@ -28,7 +28,7 @@ from ._documents import Document, Sibling, entry_siblings, parse, response_sibli
 from ._errors import TRANSIENT, ConflictError, CoterieError, DecodeError
 from ._iterators import closable
 from ._nodes import LOG
-from ._sender import CONSISTENCY, CONTEXT, OVERLAP, OVERWRITE, PARTIAL, RETRY_AFTER, Resend, Sender
+from ._sender import CONSISTENCY, CONTEXT, OVERLAP, OVERWRITE, PARTIAL, PARTIAL_READ, RETRY_AFTER, Resend, Sender
 from ._values import ChangePage, KeyPage, Tracked, Undecodable, Versioned
 
 T = TypeVar("T")
@@ -54,6 +54,10 @@ class PrecedingRead(NamedTuple):
 
 def latest(times: list[str | None]) -> datetime | None:
     return max(datetime.fromisoformat(time) for time in times if time) if times and all(times) else None
+
+
+def _is_partial(write: httpx.Response) -> bool:
+    return PARTIAL in write.headers or PARTIAL_READ in write.headers
 
 
 def _partial_write() -> CoterieError:
@@ -312,7 +316,7 @@ class AsyncKeys(ABC, Generic[T]):
         if response is None:
             return Versioned(key)
         expires_at = latest([response.headers.get("Coterie-Expires")])
-        return Versioned(key, value, self._version(response), expires_at, PARTIAL in response.headers)
+        return Versioned(key, value, self._version(response), expires_at, _is_partial(response))
 
     async def _replace(self, write: Write, version: str | None) -> httpx.Response | None:
         if not version and write.method == "DELETE":
@@ -354,9 +358,9 @@ class AsyncKeys(ABC, Generic[T]):
         response = await self._send(write, {OVERWRITE: "true"}, False)
         if OVERWRITE.lower() in response.headers.get("Coterie-Ignored", "").lower():
             raise _partial_write()
-        if PARTIAL in response.headers:
+        if _is_partial(response):
             # A node before 0.7.0 does not describe its read, so the client's read stands for it.
-            self._check_partial(response.headers.get("Coterie-Partial-Read", read.shortfall), write.method == "DELETE")
+            self._check_partial(response.headers.get(PARTIAL_READ, read.shortfall), write.method == "DELETE")
         return response
 
     def _report_partial(self, is_partial: bool) -> bool:

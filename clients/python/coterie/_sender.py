@@ -30,6 +30,7 @@ FENCE = "Coterie-Fence"
 OVERWRITE = "Coterie-Overwrite"
 OVERLAP = {"Coterie-Overlap": "true"}
 PARTIAL = "Coterie-Partial"
+PARTIAL_READ = "Coterie-Partial-Read"
 REQUEST_ID = "Coterie-Request-Id"
 JSON_BODY = {"Content-Type": "application/json"}
 CONSISTENCY = ("Coterie-N", "Coterie-R", "Coterie-W", "Coterie-Quorum", "Coterie-Consistency", "Coterie-Session")

@@ -66,6 +66,9 @@ export const OVERWRITE = "coterie-overwrite";
 export const REQUEST_ID = "coterie-request-id";
 export const OVERLAP = { "coterie-overlap": "true" };
 export const PARTIAL = "coterie-partial";
+const PARTIAL_READ = "coterie-partial-read";
+
+const isPartialWrite = (write: Reply) => PARTIAL in write.headers || PARTIAL_READ in write.headers;
 const LONG_POLL_MS = 30_000;
 
 export const isVersioned = <T>(value: string | Versioned<T>): value is Versioned<T> =>
@@ -309,7 +312,7 @@ export abstract class Keys<T> {
   protected written(key: string, value: T | undefined, reply: Reply | undefined): Versioned<T> {
     if (!reply) return { key };
     const expiresAt = latestExpiry([{ expiresAt: reply.headers["coterie-expires"] }]);
-    return { key, value, version: this.version(reply), expiresAt, ...(reply.headers[PARTIAL] && { partial: true }) };
+    return { key, value, version: this.version(reply), expiresAt, ...(isPartialWrite(reply) && { partial: true }) };
   }
 
   protected async replace(scope: Scope, write: Request, version?: string): Promise<Reply | undefined> {
@@ -355,8 +358,8 @@ export abstract class Keys<T> {
     const reply = await this.send(scope, write, { [OVERWRITE]: "true" }, false);
     if (/overwrite/i.test(reply.headers["coterie-ignored"] ?? "")) throw partialWrite();
     // A node before 0.7.0 does not describe its read, so the client's read stands for it.
-    const read = reply.headers["coterie-partial-read"] ?? shortfall;
-    if (reply.headers[PARTIAL] && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();
+    const read = reply.headers[PARTIAL_READ] ?? shortfall;
+    if (isPartialWrite(reply) && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();
     return reply;
   }
 

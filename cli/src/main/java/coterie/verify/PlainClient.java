@@ -213,6 +213,7 @@ final class PlainClient {
     /** A quorum with a fallback need not overlap other quorums. */
     private static boolean isComplete(Response response) {
         return response.header("Coterie-Partial") == null
+                && response.header("Coterie-Partial-Read") == null
                 && !String.valueOf(response.header("Coterie-Replicas")).contains("(for ");
     }
 

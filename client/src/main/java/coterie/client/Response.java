@@ -197,7 +197,7 @@ public final class Response {
     }
 
     boolean isPartial() {
-        return header("Coterie-Partial") != null;
+        return header("Coterie-Partial") != null || header("Coterie-Partial-Read") != null;
     }
 
     /** Like {@link #isAbsent}, for the response to a HEAD request, which has no body. */

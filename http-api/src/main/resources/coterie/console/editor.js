@@ -86,7 +86,8 @@ export function keyEditor(bucket, key, initialState, onChanged) {
     let status = pendingValue?.bytes ? "Written. " : "Deleted. ";
     try {
       const response = await writeKey(bucket, key, keyState, pendingValue, ttlInput.value.trim());
-      if (keyState.isPartial || response.headers.has("Coterie-Partial")) {
+      const { headers } = response;
+      if (keyState.isPartial || headers.has("Coterie-Partial") || headers.has("Coterie-Partial-Read")) {
         status += PARTIAL_WARNING;
         show(statusLine, status); // the next read may fail
       }

@@ -180,7 +180,7 @@ public final class ApiClient {
         }
 
         public boolean isPartial() {
-            return header("Coterie-Partial") != null;
+            return header("Coterie-Partial") != null || header("Coterie-Partial-Read") != null;
         }
 
         /** For the response to a read or a touch, including a 404. Returns this response. */

@@ -101,9 +101,12 @@ final class ReadResponseWriter {
                 });
     }
 
-    static void addPartialHeaders(HttpExchange exchange, @Nullable PartialRead read) {
+    static void addPartialHeaders(
+            HttpExchange exchange, @Nullable PartialRead read, boolean includesFlag) {
         if (read != null) {
-            exchange.header(RequestHeaders.PARTIAL, "true");
+            if (includesFlag) {
+                exchange.header(RequestHeaders.PARTIAL, "true");
+            }
             exchange.header("Coterie-Partial-Read", KeyResult.label(read));
         }
     }
@@ -111,7 +114,7 @@ final class ReadResponseWriter {
     private static void addReadHeaders(HttpExchange exchange, ReadOutcome.Read read, String token) {
         exchange.header(HttpHeaders.VARY, VARY_HEADERS);
         addReceiptHeaders(exchange, read.receipt());
-        addPartialHeaders(exchange, read.partialRead());
+        addPartialHeaders(exchange, read.partialRead(), true);
         if (!read.siblings().context().isEmpty()) {
             exchange.header(RequestHeaders.CONTEXT, token);
         }

@@ -141,6 +141,28 @@ class BatchRouteTest {
         assertThat(results.findValuesAsText("partialRead")).containsExactly(name);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "Coterie-Overwrite, true, false",
+        "Coterie-Overwrite, false, false",
+        "Coterie-W, 1, true"
+    })
+    void aWriteThatLacksOnlyTheOverlapIsNoErrorForClientsBefore07(
+            String header, String value, boolean isFlagged) {
+        WriteOutcome partial =
+                new WriteOutcome.Written(CausalContext.EMPTY, api.store.receipt(1))
+                        .asPartial(PartialRead.SOME_PRIMARIES, true);
+        api.store.nextWrite = partial;
+        var response = api.put("/v1/kv/b/k", "v", header + ": " + value);
+        assertThat(response.header("Coterie-Partial-Read")).isEqualTo("some-primaries");
+        assertThat(response.header("Coterie-Partial") != null).isEqualTo(isFlagged);
+
+        api.store.nextWrite = partial;
+        JsonNode results = sendBatch(List.of(op("delete", "a", "")));
+        assertThat(results.findValuesAsText("partialRead")).containsExactly("some-primaries");
+        assertThat(results.findValues("partial")).isEmpty();
+    }
+
     @Test
     void partialReadsAndMapUpdatesLackTheFieldThatReleasedClientsReject() {
         QuorumReceipt receipt = api.store.receipt(2);
@@ -152,7 +174,8 @@ class BatchRouteTest {
                         Siblings.NONE,
                         receipt,
                         null,
-                        new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE));
+                        new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE),
+                        false);
 
         JsonNode results =
                 sendBatch(List.of(op("get", "a", ""), op("update", "a", ",'clear':['f']")));

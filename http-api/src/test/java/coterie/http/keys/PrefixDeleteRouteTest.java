@@ -110,7 +110,8 @@ class PrefixDeleteRouteTest {
                                         new Failure.ReplicaReport(
                                                 api.store.receipt(2).replicas().get(1),
                                                 Failure.ReplicaState.UNREACHABLE)),
-                                Failure.Outcome.NOTHING_DONE));
+                                Failure.Outcome.NOTHING_DONE),
+                        false);
         api.store.nextRead = partial;
         api.store.holdsResponses = true;
         CompletableFuture<RawClient.Response> deleted =

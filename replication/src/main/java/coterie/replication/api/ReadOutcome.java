@@ -16,16 +16,18 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
      *     if any; otherwise null
      * @param shortfall what the read has reached, if it has missed an expected quorum; otherwise
      *     null
+     * @param lacksOnlyOverlap whether it has met its own R with primaries despite a shortfall
      */
     record Read(
             Siblings siblings,
             QuorumReceipt receipt,
             @Nullable Long latestWriteMillis,
-            Failure.@Nullable QuorumNotMet shortfall)
+            Failure.@Nullable QuorumNotMet shortfall,
+            boolean lacksOnlyOverlap)
             implements ReadOutcome {
 
         public Read(Siblings siblings, QuorumReceipt receipt, @Nullable Long latestWriteMillis) {
-            this(siblings, receipt, latestWriteMillis, null);
+            this(siblings, receipt, latestWriteMillis, null, false);
         }
 
         /** Creates a result without a write time, for a bucket that keeps siblings. */
@@ -40,7 +42,8 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
                     siblings.visibleAt(nowMillis, lastWriteWins),
                     receipt,
                     lastWriteWins ? maxSiblingWriteMillis() : latestWriteMillis,
-                    shortfall);
+                    shortfall,
+                    lacksOnlyOverlap);
         }
 
         /**
@@ -48,7 +51,8 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
          * last-write-wins bucket.
          */
         public Read withLatestWriteMillis() {
-            return new Read(siblings, receipt, maxSiblingWriteMillis(), shortfall);
+            return new Read(
+                    siblings, receipt, maxSiblingWriteMillis(), shortfall, lacksOnlyOverlap);
         }
 
         /** Whether the read may have missed writes that it was meant to find. */
@@ -67,7 +71,7 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
         /** Marks a write that relies on this read as partial, if this read is. */
         public WriteOutcome qualify(WriteOutcome outcome) {
             return shortfall != null && outcome instanceof WriteOutcome.Written written
-                    ? written.asPartial(PartialRead.of(shortfall))
+                    ? written.asPartial(PartialRead.of(shortfall), lacksOnlyOverlap)
                     : outcome;
         }
 

@@ -210,7 +210,10 @@ final class ReadOperation extends Operation<ReadOutcome>
                         replies.merged(),
                         round.receipt(shard().self(), shard().epoch()),
                         null,
-                        isComplete ? null : round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
+                        isComplete ? null : round.quorumNotMet(Failure.Outcome.NOTHING_DONE),
+                        !isComplete
+                                && round.progress() == QuorumProgress.MET
+                                && round.hasEnoughPrimaries());
         boolean mustBeMonotonic = round.quorum().isStrictMajority() || dependsOnJoiningNode();
         if (!mustBeMonotonic || !purpose.needsQuorum() || isStoredOnQuorum(result.siblings())) {
             respondUnderLease(result);

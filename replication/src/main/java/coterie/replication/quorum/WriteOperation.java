@@ -437,7 +437,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                 round.receipt(shard().self(), shard().epoch()),
                 latestMillis,
                 siblingCount(),
-                null);
+                null,
+                false);
     }
 
     private int siblingCount() {

@@ -211,6 +211,19 @@ class OtherQuorumsTest {
         assertThat(((ReadOutcome.Read) get(entry)).siblings().isAbsent()).isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, true", "2, false"})
+    void partialWriteSaysWhetherItsReadHasMetItsOwnR(int r, boolean lacksOnlyOverlap) {
+        configure(2, r, 1, Quorum.Kind.SLOPPY, false);
+        cluster.crash(nodes.get(1));
+
+        for (int entry : List.of(0, 2)) {
+            assertThat((WriteOutcome.Written) write(entry, Write.DELETE, null))
+                    .returns(PartialRead.SOME_PRIMARIES, WriteOutcome.Written::partialRead)
+                    .returns(lacksOnlyOverlap, WriteOutcome.Written::lacksOnlyOverlap);
+        }
+    }
+
     @Test
     void withoutTheEarlierReplicaSloppyRequestsArePartialAndStrictOnesFail() {
         configure(1, 1, 1, Quorum.Kind.SLOPPY, false);

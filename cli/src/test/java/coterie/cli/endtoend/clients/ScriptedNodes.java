@@ -235,6 +235,10 @@ final class ScriptedNodes {
             case "partial" -> partialWrite(request, "");
             case "partial:some-primaries", "partial:only-fallbacks", "partial:no-quorum" ->
                     partialWrite(request, response.substring("partial:".length()));
+            case "lacks-overlap" -> {
+                request.response().putHeader("Coterie-Partial-Read", "some-primaries");
+                respond(request, 200, "{\"status\":204,\"partialRead\":\"some-primaries\"}");
+            }
             case "full" -> problem(request, 507, "insufficient-storage", "not-applied");
             case "slow" -> {
                 waiting.add(request);

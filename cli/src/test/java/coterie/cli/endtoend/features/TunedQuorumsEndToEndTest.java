@@ -110,6 +110,7 @@ class TunedQuorumsEndToEndTest {
         for (CliResult result :
                 List.of(
                         cluster.run(0, "delete", "fast", "k1", TIMEOUT),
+                        cluster.run(0, "put", "fast", "k5", "new", "--overwrite", TIMEOUT),
                         cluster.run(0, "touch", "fast", "k2", "--ttl=1h", TIMEOUT),
                         cluster.run(0, "update", "fast", "map", "--clear=f", TIMEOUT),
                         cluster.run(0, "import", "fast", file, "--key-field=id", TIMEOUT))) {

@@ -199,7 +199,8 @@ final class OutcomeCodec {
                 receipt,
                 latestMillis,
                 siblingCount,
-                partial == 0 ? null : PARTIAL_READS.get(partial - 1));
+                partial == 0 ? null : PARTIAL_READS.get(partial - 1),
+                false);
     }
 
     private static QuorumReceipt readReceipt(Input in) throws MalformedException {

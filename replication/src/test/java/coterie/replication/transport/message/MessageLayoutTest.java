@@ -499,7 +499,8 @@ class MessageLayoutTest {
                         new QuorumReceipt(List.of(Target.primary(N1)), 1, N1, EPOCH),
                         1_000L,
                         3,
-                        null),
+                        null,
+                        false),
                 "0a"
                         + "00000000000003e8"
                         + CONTEXT_BYTES
