@@ -122,6 +122,32 @@
                                 </configuration>
                             </execution>
                             <execution>
+                                <id>quorum-changes</id>
+                                <phase>process-test-classes</phase>
+                                <goals>
+                                    <goal>mutationCoverage</goal>
+                                </goals>
+                                <configuration>
+                                    <targetClasses>*.QuorumRules,*.ReadPolicy,*.api.QuorumChange,*.api.ExtraQuorum,*.api.PartialRead</targetClasses>
+                                    <targetTests>*.QuorumRulesTest,*.ReadPolicyTest,*.OtherQuorumsTest,*.PartialReadTest,*.BucketCommandsTest</targetTests>
+                                    <mutationThreshold>55</mutationThreshold>
+                                    <reportsDirectory>target/mutations/quorum-changes</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>acceptance</id>
+                                <phase>process-test-classes</phase>
+                                <goals>
+                                    <goal>mutationCoverage</goal>
+                                </goals>
+                                <configuration>
+                                    <targetClasses>*.LossAcceptance,*.PeerShards,*.MemberDirectories</targetClasses>
+                                    <targetTests>*.LossAcceptanceTest,*.MemberDirectoriesTest</targetTests>
+                                    <mutationThreshold>85</mutationThreshold>
+                                    <reportsDirectory>target/mutations/acceptance</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
                                 <id>repair</id>
                                 <phase>process-test-classes</phase>
                                 <goals>
