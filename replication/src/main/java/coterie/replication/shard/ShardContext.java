@@ -43,7 +43,7 @@ public final class ShardContext {
     private final RecordMemoryUsage recordMemory;
     private final StoragePositionReporter positionReporter;
     private final RequestLimiter requestLimiter;
-    private final JumpDetectingClock clock;
+    private final RetentionClock clock;
     private final BackgroundBudget budget;
 
     /**
@@ -68,7 +68,7 @@ public final class ShardContext {
         this.pendingCalls = new PendingCalls(dependencies.environment(), peers, shardIndex);
         this.budget = budget;
         this.clock =
-                new JumpDetectingClock(
+                new RetentionClock(
                         dependencies.environment()::nanos, dependencies.environment()::wallMillis);
         this.recordMemory = node.recordMemory(shardIndex);
         this.positionReporter = new StoragePositionReporter(node, dependencies, placement);
@@ -80,7 +80,7 @@ public final class ShardContext {
         return node.self();
     }
 
-    public JumpDetectingClock clock() {
+    public RetentionClock clock() {
         return clock;
     }
 

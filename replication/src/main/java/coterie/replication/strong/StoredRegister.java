@@ -28,12 +28,6 @@ import org.jspecify.annotations.Nullable;
 record StoredRegister(long storedMillis, Register register) {
 
     /**
-     * How long receipts and transaction records are kept, so that a retry with the same id finds
-     * them.
-     */
-    static final long RESULT_RETENTION_MILLIS = 10 * 60_000L;
-
-    /**
      * How long a tombstone or a promise is kept at least, because its round may still be in
      * progress.
      */
@@ -109,8 +103,7 @@ record StoredRegister(long storedMillis, Register register) {
     /** Whether the register has been unchanged for so long that no request can still need it. */
     boolean isOldEnoughToPurge(ShardContext shard) {
         return holdsRequestResult()
-                ? Math.min(ageMillis(shard), shard.clock().millisSinceLastJump())
-                        >= RESULT_RETENTION_MILLIS
+                ? shard.clock().hasRetentionPassed(storedMillis)
                 : ageMillis(shard) >= MIN_RETENTION_MILLIS;
     }
 

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest.Change;
+import coterie.replication.shard.RetentionClock;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.RegisterRequest;
@@ -106,7 +107,7 @@ class RequestIdTest {
                                 sendAndWait(cluster, "n1", "k", unconditionalWrite("v", "id" + i)))
                         .toList();
         putOrDelete(cluster, "n1", "k", null);
-        cluster.advanceMillis(StoredRegister.RESULT_RETENTION_MILLIS - 20_000);
+        cluster.advanceMillis(RetentionClock.RETENTION_MILLIS - 20_000);
         sweep(cluster, NODES);
         assertThat(sendAndWait(cluster, "n2", "k", unconditionalWrite("v", "id0")))
                 .isEqualTo(responses.getFirst());
@@ -124,7 +125,7 @@ class RequestIdTest {
         StrongOutcome response = sendAndWait(cluster, "n1", "k", unconditionalWrite("v", "a"));
         putOrDelete(cluster, "n1", "k", null);
 
-        cluster.jumpWallClocks(2 * StoredRegister.RESULT_RETENTION_MILLIS);
+        cluster.jumpWallClocks(2 * RetentionClock.RETENTION_MILLIS);
         sweep(cluster, NODES);
 
         assertThat(sendAndWait(cluster, "n2", "k", unconditionalWrite("v", "a")))

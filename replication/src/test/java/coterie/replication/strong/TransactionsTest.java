@@ -20,6 +20,7 @@ import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.RecordMemoryPressure;
+import coterie.replication.shard.RetentionClock;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.strong.register.FencingToken;
 import coterie.replication.strong.register.Intent;
@@ -269,20 +270,20 @@ class TransactionsTest {
         String key = nameNotProposedByN1("k", StrongScriptedCluster::key);
         String id = crashCoordinatorHoldingKeys(true, null, put(key, "1"));
         List.of("n2", "n3").forEach(cluster::crash);
-        cluster.advanceMillis(2 * StoredRegister.RESULT_RETENTION_MILLIS);
+        cluster.advanceMillis(2 * RetentionClock.RETENTION_MILLIS);
         ALL_NODES.forEach(node -> StrongScriptedCluster.start(cluster, node));
         cluster.advanceMillis(20_000);
         assertThat(registerStates("n2")).allMatch(state -> state.intent() == null);
         assertThat(read(cluster, "n1", key)).isEqualTo("1");
 
         putOrDelete(cluster, "n1", key, "2");
-        cluster.advanceMillis(StoredRegister.RESULT_RETENTION_MILLIS - 60_000);
+        cluster.advanceMillis(RetentionClock.RETENTION_MILLIS - 60_000);
         StrongScriptedCluster.sweep(cluster, ALL_NODES);
         assertThat(transact("n2", id, put(key, "1")))
                 .isInstanceOf(TransactionOutcome.Committed.class);
         assertThat(read(cluster, "n1", key)).isEqualTo("2");
 
-        cluster.advanceMillis(StoredRegister.RESULT_RETENTION_MILLIS + 60_000);
+        cluster.advanceMillis(RetentionClock.RETENTION_MILLIS + 60_000);
         StrongScriptedCluster.sweep(cluster, ALL_NODES);
         for (String node : ALL_NODES) {
             assertThat(StrongScriptedCluster.registerRows(cluster, node))
