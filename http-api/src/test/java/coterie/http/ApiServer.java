@@ -338,6 +338,7 @@ public final class ApiServer implements AutoCloseable {
                     List.of(
                             new StorageStatistics(
                                     7,
+                                    0,
                                     4096,
                                     0,
                                     65536,

@@ -404,6 +404,14 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         return shards.stream().mapToLong(Shard::overdueExpiryMillis).max().orElse(0);
     }
 
+    /** How long tombstones have been due without being purged. Thread-safe. */
+    public long overdueTombstoneMillis() {
+        return shards.stream()
+                .mapToLong(shard -> shard.tombstoneCollector().overdueMillis())
+                .max()
+                .orElse(0);
+    }
+
     @Override
     public RecordMemoryUsage recordMemory(int shard) {
         return recordMemory.get(shard);

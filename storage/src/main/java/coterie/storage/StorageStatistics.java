@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The size of a shard's store, and its counters since it was opened.
  *
  * @param keys records, including tombstones
+ * @param tombstones records that await a purge or the pruning of their context, as of the last
+ *     flush
  * @param usedBytes bytes of pages in use
  * @param reclaimableBytes bytes of free pages, which a compaction would return to the disk
  * @param mapBytes the size of the memory map
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record StorageStatistics(
         long keys,
+        long tombstones,
         long usedBytes,
         long reclaimableBytes,
         long mapBytes,

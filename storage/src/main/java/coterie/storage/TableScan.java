@@ -11,6 +11,7 @@ public sealed interface TableScan<P>
                 RegisterRowScan,
                 RegisterLookup,
                 TombstoneScan,
+                PurgeLookup,
                 FoldScan,
                 ExpiryScan,
                 HintScan,

@@ -23,7 +23,6 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.map.CounterSubtotalVersion;
 import coterie.storage.version.PackedEntries;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -40,9 +39,18 @@ final class CounterCompactor {
 
     private static final long BYTES_PER_TOTAL = 64;
 
+    /** A fold takes two round trips, which may go to another region. */
+    private static final int MAX_FOLDS_IN_FLIGHT = 32;
+
+    /** Each has one page of maps in the queue of folds, so they take turns. */
+    private static final int MAX_RUNNING_PARTITIONS = 8;
+
     private final ShardContext shard;
     private final BiPredicate<PartitionId, Long> isCoveredByPurgeProof;
     private final JobQueue<PartitionId, Boolean> jobs;
+    private final JobQueue<Fold, Boolean> folds;
+
+    private record Fold(PartitionId partition, Epoch epoch, FoldScan.Entry map, Runnable onDone) {}
 
     /**
      * @param isCoveredByPurgeProof whether the {@link PurgeProof} of a partition covers a commit
@@ -50,12 +58,26 @@ final class CounterCompactor {
     CounterCompactor(ShardContext shard, BiPredicate<PartitionId, Long> isCoveredByPurgeProof) {
         this.shard = shard;
         this.isCoveredByPurgeProof = isCoveredByPurgeProof;
-        this.jobs = new JobQueue<>(shard.environment(), 1, this::foldPartition, (_, _) -> {});
+        this.jobs =
+                new JobQueue<>(
+                        shard.environment(),
+                        MAX_RUNNING_PARTITIONS,
+                        this::foldPartition,
+                        (_, _) -> {});
+        this.folds =
+                new JobQueue<>(
+                        shard.environment(),
+                        MAX_FOLDS_IN_FLIGHT,
+                        this::fold,
+                        (fold, _) -> fold.onDone.run());
     }
 
     /** Proposes to fold each map of the partition that has too many totals. */
     void schedule(PartitionId partition) {
-        jobs.add(partition);
+        // Two passes over one partition would fold a map concurrently.
+        if (!jobs.running().contains(partition)) {
+            jobs.add(partition);
+        }
     }
 
     private void foldPartition(PartitionId partition, Consumer<Boolean> onDone) {
@@ -65,30 +87,35 @@ final class CounterCompactor {
                         after -> new FoldScan(partition, after, false),
                         () -> epoch.equals(shard.epoch()))
                 .run(
-                        (page, next) -> propose(partition, epoch, page.entries().iterator(), next),
+                        (page, next) -> foldPage(partition, epoch, page.entries(), next),
                         () -> onDone.accept(true));
     }
 
-    private void propose(
-            PartitionId partition,
-            Epoch epoch,
-            Iterator<FoldScan.Entry> maps,
-            LongConsumer nextPage) {
-        while (maps.hasNext() && epoch.equals(shard.epoch())) {
-            FoldScan.Entry map = maps.next();
-            if (isCoveredByPurgeProof.test(partition, map.commit())) {
-                long pauseNanos =
-                        shard.budget().spendOnWrite(map.totals().size() * BYTES_PER_TOTAL);
-                Runnable next = () -> propose(partition, epoch, maps, nextPage);
-                new FoldProposal(
-                                partition,
-                                map,
-                                () -> shard.environment().schedule(pauseNanos, next))
-                        .start();
-                return;
-            }
+    private void foldPage(
+            PartitionId partition, Epoch epoch, List<FoldScan.Entry> maps, LongConsumer nextPage) {
+        int[] remaining = {maps.size() + 1};
+        Runnable onDone =
+                () -> {
+                    if (--remaining[0] == 0) {
+                        nextPage.accept(0);
+                    }
+                };
+        maps.forEach(map -> folds.add(new Fold(partition, epoch, map, onDone)));
+        onDone.run();
+    }
+
+    private void fold(Fold fold, Consumer<Boolean> onDone) {
+        if (!fold.epoch.equals(shard.epoch())
+                || !isCoveredByPurgeProof.test(fold.partition, fold.map.commit())) {
+            onDone.accept(false);
+            return;
         }
-        nextPage.accept(0);
+        long pauseNanos = shard.budget().spendOnWrite(fold.map.totals().size() * BYTES_PER_TOTAL);
+        new FoldProposal(
+                        fold.partition,
+                        fold.map,
+                        () -> shard.environment().schedule(pauseNanos, () -> onDone.accept(true)))
+                .start();
     }
 
     /** Serves a request from the first primary. */

@@ -5,9 +5,12 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.storage.Change;
+import coterie.storage.CommitStep;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
+import coterie.storage.Slot;
 import coterie.storage.UpdateOutcome;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.Consumer;
@@ -48,6 +51,8 @@ final class LocalPurge {
         if (requested.isEmpty()) {
             listener.accept(dropped);
         }
+        // One commit takes one place in the writer's queue, which clients' writes share.
+        List<CommitStep> steps = new ArrayList<>();
         for (int i = 0; i < requested.size(); i++) {
             int index = i;
             Consumer<Boolean> onResult =
@@ -59,32 +64,34 @@ final class LocalPurge {
                     };
             Purge proven = approvedPurges.get(index);
             if (proven != null) {
-                applyPurge(proven, onResult);
+                steps.add(toStep(proven, onResult));
             } else {
                 checkAlreadyDropped(requested.get(index), onResult);
             }
         }
+        if (!steps.isEmpty()) {
+            shard.engine().update(steps);
+        }
     }
 
-    private void applyPurge(Purge purge, Consumer<Boolean> onResult) {
+    private CommitStep toStep(Purge purge, Consumer<Boolean> onResult) {
         Key key = purge.expected().key();
-        shard.engine()
-                .update(
-                        key,
-                        purge,
-                        outcome -> {
-                            Change change =
-                                    outcome instanceof UpdateOutcome.Durable durable
-                                            ? durable.change()
-                                            : Change.VersionMismatch.VERSION_MISMATCH;
-                            if (change instanceof Change.Store) {
-                                prunedEntries.add(key, purge.prunableEntries());
-                                shard.recordEvent(Event.CONTEXT_PRUNED);
-                            } else if (change instanceof Change.Remove) {
-                                shard.recordEvent(Event.TOMBSTONE_PURGED);
-                            }
-                            onResult.accept(!(change instanceof Change.VersionMismatch));
-                        });
+        return new CommitStep(
+                new Slot.LocalReplica(key),
+                purge,
+                outcome -> {
+                    Change change =
+                            outcome instanceof UpdateOutcome.Durable durable
+                                    ? durable.change()
+                                    : Change.VersionMismatch.VERSION_MISMATCH;
+                    if (change instanceof Change.Store) {
+                        prunedEntries.add(key, purge.prunableEntries());
+                        shard.recordEvent(Event.CONTEXT_PRUNED);
+                    } else if (change instanceof Change.Remove) {
+                        shard.recordEvent(Event.TOMBSTONE_PURGED);
+                    }
+                    onResult.accept(!(change instanceof Change.VersionMismatch));
+                });
     }
 
     /**

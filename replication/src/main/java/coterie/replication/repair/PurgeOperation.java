@@ -18,6 +18,8 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * changed meanwhile. If a replica misses the second phase, its tombstones spread to the others
  * again and are purged later.
  */
-final class PurgeOperation extends Operation<Void>
+final class PurgeOperation extends Operation<Set<Key>>
         implements PendingCalls.ReplyHandler<RepairReply.Collected> {
 
     static final long TIMEOUT_NANOS = 10_000_000_000L;
@@ -46,7 +48,7 @@ final class PurgeOperation extends Operation<Void>
     /**
      * The batch to purge.
      *
-     * @param after the key that precedes the batch
+     * @param after a key before the batch, from which releases before 0.8.0 search their index
      * @param purges entries with the same replication factor
      */
     record PurgeBatch(PartitionId partition, @Nullable Key after, List<Purge> purges) {}
@@ -54,15 +56,15 @@ final class PurgeOperation extends Operation<Void>
     /**
      * @param collector the local collector
      * @param peers the other replicas
-     * @param onDone runs at the end, whether or not the purge succeeded
+     * @param listener receives the keys that all replicas have dropped
      */
     PurgeOperation(
             ShardContext shard,
             TombstoneCollector collector,
             List<NodeId> peers,
             PurgeBatch batch,
-            Runnable onDone) {
-        super(shard, TIMEOUT_NANOS, _ -> onDone.run());
+            Consumer<Set<Key>> listener) {
+        super(shard, TIMEOUT_NANOS, listener);
         this.collector = collector;
         this.peers = peers;
         this.partition = batch.partition();
@@ -93,7 +95,7 @@ final class PurgeOperation extends Operation<Void>
 
     @Override
     public void onRejected(NodeId from, PeerReply.Refused rejection) {
-        finish(null);
+        finish(Set.of());
     }
 
     @Override
@@ -139,7 +141,7 @@ final class PurgeOperation extends Operation<Void>
                 agreedIndexes.set(0, agreedPurges.size());
                 phase = Phase.DROP;
                 if (agreedPurges.isEmpty()) {
-                    finish(null);
+                    finish(Set.of());
                 } else {
                     scheduleResend();
                     sendToPeers();
@@ -153,10 +155,17 @@ final class PurgeOperation extends Operation<Void>
     private void dropLocally() {
         List<Purge> agreedPurges = agreedIndexes.stream().mapToObj(purges::get).toList();
         if (agreedPurges.isEmpty()) {
-            finish(null);
+            finish(Set.of());
         } else {
             purges = agreedPurges;
-            collector.purgeLocally(request(0), _ -> finish(null));
+            collector.purgeLocally(
+                    request(0),
+                    dropped ->
+                            finish(
+                                    dropped.stream()
+                                            .mapToObj(index ->
+                                                    agreedPurges.get(index).expected().key())
+                                            .collect(Collectors.toSet())));
         }
     }
 
@@ -172,12 +181,12 @@ final class PurgeOperation extends Operation<Void>
     @Override
     public void onFailed(NodeId to, ReplicaState state) {
         if (phase == Phase.AGREE) {
-            finish(null);
+            finish(Set.of());
         }
     }
 
     @Override
     protected void onDeadline() {
-        finish(null);
+        finish(Set.of());
     }
 }

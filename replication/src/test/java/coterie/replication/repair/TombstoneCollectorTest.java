@@ -210,7 +210,7 @@ class TombstoneCollectorTest {
                                     "b", BucketProperties.DEFAULT.withFeed(600_000, 1)));
             case "write" -> n1.store(key, siblingsWithCounter(2));
             case "corruption" -> n1.corrupt(key);
-            default -> n1.fixture.setEngineCallFilter(call -> !call.equals("TombstoneScan"));
+            default -> n1.fixture.setEngineCallFilter(call -> !call.equals("PurgeLookup"));
         }
 
         assertDeclines(TOMBSTONE);

@@ -12,6 +12,7 @@ import coterie.storage.ChangeScan;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.Page;
+import coterie.storage.PurgeLookup;
 import coterie.storage.RegisterRowScan;
 import coterie.storage.Stamp;
 import coterie.storage.StampScan;
@@ -140,6 +141,12 @@ final class FeedInterceptor implements Interceptor {
                     engine.scan(
                             tombstones,
                             page -> listener.accept(page == null ? null : (P) backdated(page)));
+            case PurgeLookup lookup when fault == FeedFault.EARLY_PURGE ->
+                    engine.scan(
+                            lookup,
+                            entries ->
+                                    listener.accept(
+                                            entries == null ? null : (P) backdated(entries)));
             default -> engine.scan(scan, listener);
         }
     }
@@ -202,14 +209,20 @@ final class FeedInterceptor implements Interceptor {
 
     private static Page<TombstoneScan.Entry, Key> backdated(Page<TombstoneScan.Entry, Key> page) {
         return new Page<>(
-                page.entries().stream()
-                        .map(entry ->
-                                new TombstoneScan.Entry(
-                                        entry.key(),
-                                        entry.commit(),
-                                        entry.storedAtMillis() - 3_600_000,
-                                        entry.prunableEntries()))
-                        .toList(),
+                page.entries().stream().map(FeedInterceptor::backdated).toList(),
                 page.resumeAfter());
+    }
+
+    private static List<PurgeLookup.Entry> backdated(List<PurgeLookup.Entry> entries) {
+        return entries.stream()
+                .map(entry ->
+                        new PurgeLookup.Entry(
+                                backdated(entry.indexed()), entry.purge(), entry.replicaCount()))
+                .toList();
+    }
+
+    private static TombstoneScan.Entry backdated(TombstoneScan.Entry row) {
+        return new TombstoneScan.Entry(
+                row.key(), row.commit(), row.storedAtMillis() - 3_600_000, row.prunableEntries());
     }
 }

@@ -461,6 +461,7 @@ public final class Engine implements StorageEngine {
         TableUsage usage = tables.usage();
         return new StorageStatistics(
                 buffers.recordCount(),
+                usage.tombstones(),
                 usage.usedBytes(),
                 Math.max(0, usage.endBytes() - usage.usedBytes()),
                 tables.mapBytes(),

@@ -13,6 +13,7 @@ import coterie.storage.HintScan;
 import coterie.storage.KeyRange;
 import coterie.storage.Listing;
 import coterie.storage.Page;
+import coterie.storage.PurgeLookup;
 import coterie.storage.RangeScan;
 import coterie.storage.RecordLookup;
 import coterie.storage.RegisterListing;
@@ -150,6 +151,7 @@ final class PageReader {
                     case Scan scan -> records(scan);
                     case HintScan scan -> hints(scan, onCorruptHint);
                     case TombstoneScan scan -> tombstones(scan);
+                    case PurgeLookup lookup -> purgeable(lookup);
                     case FoldScan scan -> foldCandidates(scan);
                     case ExpiryScan scan -> expiries(scan);
                     case RegisterRowScan scan -> registerRows(scan);
@@ -176,8 +178,7 @@ final class PageReader {
                         page.isIndexComplete());
             }
             byte[] recordKey = KeyCodec.recordKey(partitioner.of(entry.key()), entry.key());
-            RecordLookup buffered = overlays.get(recordKey);
-            Siblings siblings = (buffered != null ? buffered : view.record(recordKey)).siblings();
+            Siblings siblings = record(recordKey).siblings();
             bytes += siblings.sizeBytes();
             dotCount += siblings.context().size();
             entries.add(
@@ -301,6 +302,33 @@ final class PageReader {
                 });
     }
 
+    private List<PurgeLookup.Entry> purgeable(PurgeLookup lookup) {
+        List<PurgeLookup.Entry> entries = new ArrayList<>();
+        for (Key key : lookup.keys()) {
+            byte[] recordKey = KeyCodec.recordKey(lookup.partition(), key);
+            ByteBuffer row = rows.get(ShardTable.TOMBSTONES, recordKey);
+            try {
+                PurgeLookup.Entry entry =
+                        row == null
+                                ? null
+                                : PurgeLookup.Entry.of(
+                                        SideTableReader.decodeTombstoneEntry(key, row),
+                                        record(recordKey));
+                if (entry != null) {
+                    entries.add(entry);
+                }
+            } catch (MalformedException e) {
+                view.reportCorruption(ShardTable.TOMBSTONES, e);
+            }
+        }
+        return entries;
+    }
+
+    private RecordLookup record(byte[] recordKey) {
+        RecordLookup buffered = overlays.get(recordKey);
+        return buffered != null ? buffered : view.record(recordKey);
+    }
+
     private Page<FoldScan.Entry, Key> foldCandidates(FoldScan scan) {
         Range range = range(ShardTable.FOLDS, scan.partition(), scan.key());
         if (scan.isSingleKey()) {
@@ -326,8 +354,7 @@ final class PageReader {
                             in.remaining() == 0
                                     ? CausalContext.EMPTY
                                     : VersionCodec.decodeContext(in);
-                    RecordLookup buffered = overlays.get(row);
-                    RecordLookup current = buffered != null ? buffered : view.record(row);
+                    RecordLookup current = record(row);
                     FoldScan.Entry entry =
                             current instanceof RecordLookup.Found(StoredRecord record)
                                             && record.verified()

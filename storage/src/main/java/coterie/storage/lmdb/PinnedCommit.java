@@ -134,7 +134,10 @@ final class PinnedCommit {
             }
         }
         return new TableUsage(
-                rows(ShardTable.RECORDS), usedPages * pages.pageBytes(), pages.endBytes());
+                rows(ShardTable.RECORDS),
+                rows(ShardTable.TOMBSTONES),
+                usedPages * pages.pageBytes(),
+                pages.endBytes());
     }
 
     /** Adds a user, unless the last one has already released the commit. */

@@ -155,7 +155,10 @@ final class SimulatedTables implements SortedTables {
     @Override
     public TableUsage usage() {
         return new TableUsage(
-                disk.table(ShardTable.RECORDS).size(), disk.usedBytes(), disk.endBytes());
+                disk.table(ShardTable.RECORDS).size(),
+                disk.table(ShardTable.TOMBSTONES).size(),
+                disk.usedBytes(),
+                disk.endBytes());
     }
 
     @Override

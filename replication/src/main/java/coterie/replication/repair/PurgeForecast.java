@@ -1,0 +1,70 @@
+package coterie.replication.repair;
+
+/**
+ * What one pass has left in a partition's index of tombstones, and thus when another is worthwhile.
+ *
+ * <p>The index is ordered by key hash, so a pass must read all of it, however little is due. The
+ * next pass therefore waits until a fixed share is due. A purge then costs a constant number of
+ * rows, whatever the retention, and neighbouring purges share their pages on disk.
+ */
+final class PurgeForecast {
+
+    /**
+     * The inverse of that share. Waits are rounded down, so a purge can cost twice as many rows.
+     */
+    static final int ROWS_PER_PURGE = 16;
+
+    /** Scanning this slowly costs nothing, so a small index never waits long. */
+    static final long IDLE_MILLIS_PER_ROW = 100;
+
+    /** Element i counts the rows that are due between 2^i and 2^(i + 1) ms after the start. */
+    private final long[] rowsByWait = new long[Long.SIZE - 1];
+
+    private final long startMillis;
+    private long rows;
+    private long blockedRows;
+    private long oldestBlockedMillis = Long.MAX_VALUE;
+
+    /**
+     * @param startMillis when the pass began, by the wall clock
+     */
+    PurgeForecast(long startMillis) {
+        this.startMillis = startMillis;
+    }
+
+    /** Adds a row that is too young. */
+    void addWaiting(long dueMillis) {
+        rows++;
+        rowsByWait[
+                Long.SIZE - 1 - Long.numberOfLeadingZeros(Math.max(1, dueMillis - startMillis))]++;
+    }
+
+    /** Adds a row that is old enough, but lacks a proof or the consent of a replica. */
+    void addBlocked(long dueMillis) {
+        rows++;
+        blockedRows++;
+        oldestBlockedMillis = Math.min(oldestBlockedMillis, dueMillis);
+    }
+
+    /**
+     * @param mayBeUnblocked whether the blocked rows may be purgeable now
+     * @param growth the fraction by which the index has grown since the pass, whose new rows may be
+     *     due sooner than all others
+     */
+    boolean isPassWorthwhile(long nowMillis, boolean mayBeUnblocked, double growth) {
+        // After a step back of the clock, the rows' times say nothing about the new rows.
+        long elapsedMillis = Math.abs(nowMillis - startMillis);
+        long dueRows = mayBeUnblocked ? blockedRows : 0;
+        for (int i = 0; i < rowsByWait.length && (1L << i) <= elapsedMillis; i++) {
+            dueRows += rowsByWait[i];
+        }
+        return dueRows * ROWS_PER_PURGE >= rows
+                || growth * ROWS_PER_PURGE >= 1
+                || elapsedMillis >= rows * IDLE_MILLIS_PER_ROW;
+    }
+
+    /** How long the oldest blocked row has been due, or 0. */
+    long overdueMillis(long nowMillis) {
+        return blockedRows == 0 ? 0 : Math.max(0, nowMillis - oldestBlockedMillis);
+    }
+}
