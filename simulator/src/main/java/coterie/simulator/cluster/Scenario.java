@@ -334,6 +334,25 @@ public record Scenario(
                 fault);
     }
 
+    Scenario with(RepairConfig newConfig) {
+        return new Scenario(
+                seed,
+                ring,
+                shards,
+                keys,
+                clients,
+                requests,
+                thinkTimeNanos,
+                maxRequestsInFlight,
+                maxSiblings,
+                networkFaults,
+                nodeFailures,
+                latency,
+                newConfig,
+                churn,
+                fault);
+    }
+
     /** Whether any initial member is outside the home region. */
     boolean hasRegions() {
         return !ring.members().stream().allMatch(Member::isInHomeRegion);
