@@ -136,6 +136,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has replicas that may differ. Check that the members can reach each other."
           runbook: docs/failures.md#troubleshooting
+      - alert: CoterieReclaimOverdue
+        expr: coterie_reclaim_overdue_seconds > 6 * 3600
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has not freed space for six hours ({{ $labels.kind }}), so its disk keeps growing."
+          runbook: docs/operating.md#tombstones
       - alert: CoterieStrongKeysAtRisk
         expr: coterie_strong_lost_partitions + coterie_strong_unrepaired_keys > 0
         for: 15m

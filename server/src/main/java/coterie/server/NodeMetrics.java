@@ -119,6 +119,19 @@ final class NodeMetrics implements EventListener {
                 "coterie.expiry.overdue.seconds",
                 "How long the oldest expired value has been due to be freed",
                 () -> node.overdueExpiryMillis() / 1e3);
+        String overdue = "How long the oldest work that frees space has been overdue";
+        meters.gauge(
+                "coterie.reclaim.overdue.seconds",
+                overdue,
+                () -> node.overdueExpiryMillis() / 1e3,
+                "kind",
+                "expiry");
+        meters.gauge(
+                "coterie.reclaim.overdue.seconds",
+                overdue,
+                () -> node.overdueTombstoneMillis() / 1e3,
+                "kind",
+                "tombstones");
         meters.gauge(
                 "coterie.clock.offset.seconds",
                 "Wall clock minus cluster time; NaN without cluster time",

@@ -43,6 +43,8 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,7 +118,7 @@ public final class Server {
                         identity.dataDirectory(),
                         transport.shards(),
                         host.version(),
-                        advice(host, storage),
+                        withBacklogNote(advice(host, storage)),
                         security);
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         this.metadataService =
@@ -158,6 +160,14 @@ public final class Server {
                 .shardAdvice(identity.id(), host.cores(), storage.shardCount())
                 .ifPresent(advice::add);
         return advice;
+    }
+
+    private Supplier<List<String>> withBacklogNote(List<String> advice) {
+        return () ->
+                Stream.concat(
+                                advice.stream(),
+                                PurgeBacklog.of(node, stores.engines()).note().stream())
+                        .toList();
     }
 
     private RemovalWatcher createRemovalWatcher(

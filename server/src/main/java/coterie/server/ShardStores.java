@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -33,7 +34,7 @@ final class ShardStores implements NodeStatus {
     private final Storage storage;
     private final Path directory;
     private final String version;
-    private final List<String> advice;
+    private final Supplier<List<String>> advice;
     private final NodeSecurity security;
     private final long startedNanos = System.nanoTime();
     private volatile List<String> setAside = List.of();
@@ -43,7 +44,7 @@ final class ShardStores implements NodeStatus {
             Path directory,
             List<ShardLoop> loops,
             String version,
-            List<String> advice,
+            Supplier<List<String>> advice,
             NodeSecurity security)
             throws StartException {
         this.directory = directory;
@@ -77,7 +78,7 @@ final class ShardStores implements NodeStatus {
 
     @Override
     public List<String> advice() {
-        return Stream.concat(security.expiryWarning().stream(), advice.stream()).toList();
+        return Stream.concat(security.expiryWarning().stream(), advice.get().stream()).toList();
     }
 
     @Override

@@ -84,6 +84,10 @@ public final class NodeRoutes {
 
     private void registerMetrics() {
         gauge("coterie.storage.keys", "Records, including tombstones", StorageStatistics::keys);
+        gauge(
+                "coterie.storage.tombstones",
+                "Records that await a purge, as of the last flush",
+                StorageStatistics::tombstones);
         gauge("coterie.storage.used.bytes", "Bytes of pages in use", StorageStatistics::usedBytes);
         gauge(
                 "coterie.storage.reclaimable.bytes",
