@@ -18,7 +18,6 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
-import coterie.simulator.cluster.SteadyLoad.Type;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,8 +41,12 @@ final class OutageTrial implements Interceptor {
     /** The node is then unresponsive, but gossip has not declared it dead. */
     private static final long FROZEN_MILLIS = 1_000;
 
-    private static final List<Type> BATCH =
-            List.of(Type.GET, Type.OVERWRITE, Type.DELETE, Type.INCREMENT);
+    private static final List<SteadyLoad.Type> BATCH =
+            List.of(
+                    SteadyLoad.Type.GET,
+                    SteadyLoad.Type.OVERWRITE,
+                    SteadyLoad.Type.DELETE,
+                    SteadyLoad.Type.INCREMENT);
 
     enum Situation {
         HEALTHY("healthy", 0),
@@ -75,7 +78,7 @@ final class OutageTrial implements Interceptor {
 
     record Setting(Quorum.Kind kind, int r, int w) {
         String bucket() {
-            return "b" + kind.ordinal() + r + w;
+            return kind.name() + r + w;
         }
 
         BucketProperties properties(int n) {
@@ -89,7 +92,7 @@ final class OutageTrial implements Interceptor {
     }
 
     /** A row with several types is a batch. */
-    record Row(Setting setting, String name, List<Type> types) {
+    record Row(Setting setting, String name, List<SteadyLoad.Type> types) {
         static Row batch(Setting setting) {
             return new Row(setting, "batch", BATCH);
         }
@@ -205,7 +208,7 @@ final class OutageTrial implements Interceptor {
         }
         List<Request> batch = new ArrayList<>();
         for (PartitionId partition : cluster.partitioner().all()) {
-            for (Type type : row.types) {
+            for (SteadyLoad.Type type : row.types) {
                 Key key = newKey(bucket, each -> cluster.partitioner().of(each).equals(partition));
                 batch.add(new Request(type, kind, key, healthyNodes().getLast(), 0));
             }

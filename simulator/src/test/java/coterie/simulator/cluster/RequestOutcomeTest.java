@@ -12,7 +12,6 @@ import coterie.simulator.cluster.OutageTrial.Row;
 import coterie.simulator.cluster.OutageTrial.Setting;
 import coterie.simulator.cluster.OutageTrial.Situation;
 import coterie.simulator.cluster.SteadyLoad.Sample;
-import coterie.simulator.cluster.SteadyLoad.Type;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -101,13 +100,19 @@ class RequestOutcomeTest {
         return settings.stream()
                 .flatMap(setting ->
                         Stream.of(
-                                new Row(setting, "read", List.of(Type.GET)),
-                                new Row(setting, "first read", List.of(Type.OVERLAPPING_GET)),
-                                new Row(setting, "put", List.of(Type.PUT)),
-                                new Row(setting, "overwrite", List.of(Type.OVERWRITE)),
-                                new Row(setting, "delete", List.of(Type.DELETE)),
-                                new Row(setting, "map update", List.of(Type.INCREMENT)),
-                                new Row(setting, "map removal", List.of(Type.MAP_REMOVE)),
+                                new Row(setting, "read", List.of(SteadyLoad.Type.GET)),
+                                new Row(
+                                        setting,
+                                        "first read",
+                                        List.of(SteadyLoad.Type.OVERLAPPING_GET)),
+                                new Row(setting, "put", List.of(SteadyLoad.Type.PUT)),
+                                new Row(setting, "overwrite", List.of(SteadyLoad.Type.OVERWRITE)),
+                                new Row(setting, "delete", List.of(SteadyLoad.Type.DELETE)),
+                                new Row(setting, "map update", List.of(SteadyLoad.Type.INCREMENT)),
+                                new Row(
+                                        setting,
+                                        "map removal",
+                                        List.of(SteadyLoad.Type.MAP_REMOVE)),
                                 Row.batch(setting)))
                 .toList();
     }
