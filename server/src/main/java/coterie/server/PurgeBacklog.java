@@ -59,7 +59,7 @@ record PurgeBacklog(
             return "It waits for the ring change to end.";
         }
         return isRepairEnabled
-                ? "It needs repair to succeed, and all hints to be delivered."
+                ? "It waits for repair, for hints, or for a member that has recently returned."
                 : "It needs repair, but anti-entropy.enabled is false.";
     }
 }

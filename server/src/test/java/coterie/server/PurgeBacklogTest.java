@@ -18,7 +18,7 @@ class PurgeBacklogTest {
         "true, true, false, It waits for n3 to return or be removed.",
         "false, true, false, It waits for the ring change to end.",
         "false, false, false, anti-entropy.enabled is false",
-        "false, false, true, all hints to be delivered"
+        "false, false, true, It waits for repair"
     })
     void noteNamesTheFirstObstacle(
             boolean isMemberDown, boolean isRingChanging, boolean isRepairEnabled, String cause) {

@@ -63,8 +63,9 @@ final class PurgeForecast {
                 || elapsedMillis >= rows * IDLE_MILLIS_PER_ROW;
     }
 
-    /** How long the oldest blocked row has been due, or 0. */
+    /** How long the oldest blocked row has been due, or 0 if too few are blocked for a pass. */
     long overdueMillis(long nowMillis) {
-        return blockedRows == 0 ? 0 : Math.max(0, nowMillis - oldestBlockedMillis);
+        boolean isBacklog = blockedRows > 0 && blockedRows * ROWS_PER_PURGE >= rows;
+        return isBacklog ? Math.max(0, nowMillis - oldestBlockedMillis) : 0;
     }
 }

@@ -42,6 +42,7 @@ final class PurgePass {
     private @Nullable Key position;
     private boolean isScanned;
     private boolean hasMissedRows;
+    private boolean isDeclined;
     private int runningTurns;
 
     PurgePass(ShardContext shard, TombstoneCollector collector, PartitionId partition) {
@@ -74,6 +75,11 @@ final class PurgePass {
      * @param onNextTurn runs as soon as another turn may begin, unless this is the last
      */
     void takeTurn(Runnable onNextTurn, Runnable onDone) {
+        if (isDeclined) {
+            isScanned = true;
+            onDone.run();
+            return;
+        }
         runningTurns++;
         Key after = position;
         gather(
@@ -180,6 +186,8 @@ final class PurgePass {
                             .map(PurgeLookup.Entry::indexed)
                             .filter(row -> !purged.contains(row.key()))
                             .forEach(row -> forecast.addBlocked(collector.dueMillis(row)));
+                    // The batch is a sample of the partition, so the others would be declined too.
+                    isDeclined |= purged.isEmpty() && 2 * batch.size() >= MAX_BATCH_TOMBSTONES;
                     propose(after, remaining, onDone);
                 };
         new PurgeOperation(

@@ -58,12 +58,15 @@ class PurgeForecastTest {
     void growthOrAnIdleIndexEndsTheWait() {
         PurgeForecast forecast = new PurgeForecast(0);
         addWaiting(forecast, 1_000 * HOUR_MILLIS, 1_000);
-        long idleMillis = 1_000 * PurgeForecast.IDLE_MILLIS_PER_ROW;
+        forecast.addBlocked(0);
+        long idleMillis = 1_001 * PurgeForecast.IDLE_MILLIS_PER_ROW;
 
         assertThat(forecast.isPassWorthwhile(idleMillis - 1, true, 0.06)).isFalse();
         assertThat(forecast.isPassWorthwhile(1, true, 0.07)).isTrue();
         assertThat(forecast.isPassWorthwhile(idleMillis, true, 0)).isTrue();
-        assertThat(forecast.overdueMillis(idleMillis)).isZero();
+        assertThat(forecast.overdueMillis(idleMillis))
+                .as("one declined row is no backlog")
+                .isZero();
     }
 
     @Test

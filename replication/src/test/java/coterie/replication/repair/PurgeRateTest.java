@@ -137,6 +137,28 @@ class PurgeRateTest {
     }
 
     @Test
+    void passEndsEarlyIfAReplicaDeclinesAWholeBatch() {
+        int count = 6_000;
+        storeTombstones(collectionInFirstPartition(), count);
+        String proposer = cluster.membership().ring().replicas(PartitionId.of(0)).first().value();
+
+        // The other replicas run no round, so they have no proof.
+        cluster.node(proposer).repair().startRound(_ -> {});
+        cluster.advanceMillis(15_000);
+
+        assertThat(
+                        cluster.sentBy(proposer, CollectTombstones.class).stream()
+                                .flatMap(request -> request.tombstones().stream())
+                                .distinct()
+                                .count())
+                .isBetween(
+                        1L,
+                        (long) PurgeScheduler.MAX_BATCHES_IN_FLIGHT
+                                * PurgePass.MAX_BATCH_TOMBSTONES);
+        assertThat(cluster.node(proposer).overdueTombstoneMillis()).isGreaterThan(10_000);
+    }
+
+    @Test
     void backlogIsOverdueWhileAMemberIsDownAndDrainsAfterItsReturn() {
         storeTombstones("spread", 1_000);
         cluster.stop("n3");
