@@ -4,6 +4,7 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.ring.NodeId;
@@ -37,13 +38,20 @@ record AllReplicasPlan(
         int n = Math.min(Objects.requireNonNullElse(request.n(), bucket.n()), list.size());
         int largestN = bucket.earlierN().with(bucket.n()).with(n).values().getLast();
         ReplicaCount r = Objects.requireNonNullElse(request.r(), bucket.r());
-        QuorumSpec read = new QuorumSpec(n, r.cappedAt(n), required.kind());
+        // A strict read also needs a majority of each earlier n, but only to be monotonic.
+        Quorum.Kind kind =
+                bucket.kind() == Quorum.Kind.SLOPPY ? Quorum.Kind.SLOPPY : required.kind();
+        QuorumSpec read = new QuorumSpec(n, r.cappedAt(n), kind);
+        boolean isForDelete = request.purpose() == ListRequest.Purpose.DELETE;
         QuorumSpec joint =
-                request.purpose() == ListRequest.Purpose.DELETE
+                isForDelete
                         ? rules.forReplacingRead(read, request.r() != null)
                         : rules.forOverlappingRead(read, request.r() != null);
+        // Clients fail a partial prefix delete, and would for as long as the upgrade is held.
+        boolean ignoresEarlierN = isForDelete && !rules.changesEnd();
         List<ReplicaSet> expected =
                 joint.extras().stream()
+                        .filter(extra -> !ignoresEarlierN || extra.n() == n)
                         .map(extra -> ReplicaSet.of(list, extra))
                         .distinct()
                         .toList();

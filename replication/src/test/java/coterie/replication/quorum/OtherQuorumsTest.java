@@ -2,8 +2,10 @@ package coterie.replication.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.Node;
 import coterie.replication.ShardFixture;
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
@@ -19,6 +21,7 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerRequest;
@@ -52,7 +55,7 @@ class OtherQuorumsTest {
     private static final Content OLD = new Content("a/b", new byte[] {1});
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
 
-    private final ScriptedCluster cluster = new ScriptedCluster(3, 4);
+    private ScriptedCluster cluster = new ScriptedCluster(3, 4);
 
     /** In the order of the key's preference list. */
     private final List<String> nodes =
@@ -180,6 +183,43 @@ class OtherQuorumsTest {
 
         assertThat(cluster.readLocal(nodes.get(1), KEY).siblings().values())
                 .noneMatch(sibling -> sibling.value().equals(OLD));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"V0_6, 1, false", "V0_6, 2, false", "V0_7, 1, true", "V0_7, 2, false"})
+    void prefixDeleteIsPartialOnlyWithoutTheEarlierOverlapOfAChangeThatCanEnd(
+            ClusterVersion version, int earlierN, boolean isPartial) {
+        cluster = new ScriptedCluster(3, 4, version);
+        cluster.applyMetadata(new Command.SetStrongCopies(3));
+        cluster.advanceMillis(10_000);
+        configure(earlierN, earlierN, earlierN, Quorum.Kind.SLOPPY, false);
+        storeOn(1, 3);
+        configure(3, 2, 2, Quorum.Kind.SLOPPY, true);
+        cluster.crash(nodes.getFirst());
+        Node node = cluster.node(nodes.get(1));
+        assertThat(node.metadata().bucket("b").earlierN().values()).containsExactly(earlierN);
+        PrefixDelete delete =
+                new PrefixDelete.Ordinary(
+                        node.ordinaryKeys(),
+                        node,
+                        () -> 0,
+                        new ListRequest("b", new byte[0], null, 9, TIMEOUT_NANOS),
+                        null);
+
+        ListOutcome.Listed page =
+                (ListOutcome.Listed)
+                        this.<ListOutcome>send(1, (_, listener) -> delete.list(listener));
+        PrefixDelete.Outcome outcome =
+                send(
+                        1,
+                        (_, listener) ->
+                                delete.delete(KEY, page.coverage(), TIMEOUT_NANOS, listener));
+
+        assertThat(outcome)
+                .isEqualTo(
+                        new PrefixDelete.Done(
+                                true,
+                                new Coverage(List.of(new NodeId(nodes.getFirst())), isPartial)));
     }
 
     @Test
