@@ -44,7 +44,8 @@ record PurgeBacklog(
         return Optional.of(
                 String.format(
                         Locale.ROOT,
-                        "%s stores %,d tombstones, and their purge is %dh overdue. %s See docs/operating.md#tombstones.",
+                        "%s stores %,d tombstones, and their purge is %dh overdue. %s"
+                                + " See docs/operating.md#tombstones.",
                         node,
                         tombstones,
                         overdue.toHours(),

@@ -31,7 +31,7 @@ class RequestOutcomeTest {
             Users rely on every cell: one that gets an error or a longer wait breaks their programs.
 
             Rows     The bucket's quorum, r and w, and a request with a timeout of 5 s. "local" equals "strict".
-                     A single request is for a key whose primaries include the faulty nodes, and goes to a healthy primary.
+                     A single request goes to a healthy primary of a key that has the faulty nodes as primaries.
                      "first read" is the Coterie-Overlap read of an absent key, with which a client begins a write.
                      "batch" is what POST /v1/batch starts on one healthy node: a read, an overwrite, a delete and a map
                      update in every partition. Its cell has the worst outcome and the longest wait.
