@@ -34,6 +34,7 @@
                 <include>packaging/monitoring/*</include>
                 <include>replication/WIRE-FORMAT.md</include>
                 <include>ring/src/main/java/coterie/ring/KeyHash.java</include>
+                <include>simulator/src/test/resources/request-outcomes.txt</include>
                 <include>simulator/src/test/resources/transcripts/*.txt</include>
                 <include>simulator/src/test/resources/transcripts/paxos/**</include>
                 <include>storage/FORMATS.md</include>
