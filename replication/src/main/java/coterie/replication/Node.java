@@ -3,6 +3,7 @@ package coterie.replication;
 import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.Health;
 import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.ReclaimKind;
 import coterie.replication.api.ReportService;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
@@ -401,15 +402,18 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     /** How long the oldest expired value has been waiting to be freed, or 0. */
     public long overdueExpiryMillis() {
-        return shards.stream().mapToLong(Shard::overdueExpiryMillis).max().orElse(0);
+        return Math.max(
+                overdueMillis(ReclaimKind.EXPIRY), overdueMillis(ReclaimKind.STRONG_EXPIRY));
     }
 
-    /** How long tombstones have been due without being purged. Thread-safe. */
-    public long overdueTombstoneMillis() {
-        return shards.stream()
-                .mapToLong(shard -> shard.tombstoneCollector().overdueMillis())
-                .max()
-                .orElse(0);
+    /** How long the oldest work of this kind has been overdue, or 0. Thread-safe. */
+    public long overdueMillis(ReclaimKind kind) {
+        return shards.stream().mapToLong(shard -> shard.overdueMillis(kind)).max().orElse(0);
+    }
+
+    /** About how many tombstones of strong keys await a sweep. Thread-safe. */
+    public long waitingStrongTombstones() {
+        return shards.stream().mapToLong(Shard::waitingStrongTombstones).sum();
     }
 
     @Override

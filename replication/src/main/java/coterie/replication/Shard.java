@@ -1,6 +1,7 @@
 package coterie.replication;
 
 import coterie.replication.api.Lag;
+import coterie.replication.api.ReclaimKind;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.feed.FeedIndexer;
 import coterie.replication.feed.FeedReplica;
@@ -278,8 +279,18 @@ public final class Shard {
         return reporting;
     }
 
-    long overdueExpiryMillis() {
-        return Math.max(expiry.overdueMillis(), strongShard.overdueExpiryMillis());
+    long overdueMillis(ReclaimKind kind) {
+        return switch (kind) {
+            case TOMBSTONES -> tombstoneCollector.overdueMillis();
+            case EXPIRY -> expiry.overdueMillis();
+            case FOLDS -> tombstoneCollector.overdueFoldMillis();
+            case STRONG_TOMBSTONES -> strongShard.overdueTombstoneMillis();
+            case STRONG_EXPIRY -> strongShard.overdueExpiryMillis();
+        };
+    }
+
+    long waitingStrongTombstones() {
+        return strongShard.waitingTombstones();
     }
 
     Scrub scrub() {

@@ -1,6 +1,7 @@
 package coterie.server;
 
 import coterie.replication.Node;
+import coterie.replication.api.ReclaimKind;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.EventListener;
 import coterie.replication.transport.PeerTransport;
@@ -14,6 +15,7 @@ import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import java.util.EnumMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
@@ -119,19 +121,14 @@ final class NodeMetrics implements EventListener {
                 "coterie.expiry.overdue.seconds",
                 "How long the oldest expired value has been due to be freed",
                 () -> node.overdueExpiryMillis() / 1e3);
-        String overdue = "How long the oldest work that frees space has been overdue";
-        meters.gauge(
-                "coterie.reclaim.overdue.seconds",
-                overdue,
-                () -> node.overdueExpiryMillis() / 1e3,
-                "kind",
-                "expiry");
-        meters.gauge(
-                "coterie.reclaim.overdue.seconds",
-                overdue,
-                () -> node.overdueTombstoneMillis() / 1e3,
-                "kind",
-                "tombstones");
+        for (ReclaimKind kind : ReclaimKind.values()) {
+            meters.gauge(
+                    "coterie.reclaim.overdue.seconds",
+                    "How long the oldest work that frees space has been overdue",
+                    () -> node.overdueMillis(kind) / 1e3,
+                    "kind",
+                    kind.name().toLowerCase(Locale.ROOT));
+        }
         meters.gauge(
                 "coterie.clock.offset.seconds",
                 "Wall clock minus cluster time; NaN without cluster time",

@@ -1,6 +1,7 @@
 package coterie.server;
 
 import coterie.replication.Node;
+import coterie.replication.api.ReclaimKind;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.storage.StorageEngine;
@@ -8,25 +9,39 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Explains in {@code status} why a node's tombstones are not being purged.
  *
- * @param tombstones all that the node stores, including those that are not due
+ * @param tombstones all that the node stores of ordinary keys, or about as many of strong keys as
+ *     await a sweep; either includes those that are not due
  */
 record PurgeBacklog(
         NodeId node,
+        boolean isOfStrongKeys,
         long tombstones,
         Duration overdue,
         List<String> unreachable,
         boolean isRingChanging,
         boolean isRepairEnabled) {
 
-    static PurgeBacklog of(Node node, List<StorageEngine> engines) {
+    /** The notes on ordinary and on strong keys. */
+    static Stream<String> notes(Node node, List<StorageEngine> engines) {
+        long ordinary =
+                engines.stream().mapToLong(engine -> engine.statistics().tombstones()).sum();
+        return Stream.of(
+                        of(node, ReclaimKind.TOMBSTONES, ordinary),
+                        of(node, ReclaimKind.STRONG_TOMBSTONES, node.waitingStrongTombstones()))
+                .flatMap(backlog -> backlog.note().stream());
+    }
+
+    private static PurgeBacklog of(Node node, ReclaimKind kind, long tombstones) {
         return new PurgeBacklog(
                 node.self(),
-                engines.stream().mapToLong(engine -> engine.statistics().tombstones()).sum(),
-                Duration.ofMillis(node.overdueTombstoneMillis()),
+                kind == ReclaimKind.STRONG_TOMBSTONES,
+                tombstones,
+                Duration.ofMillis(node.overdueMillis(kind)),
                 node.topology().readRing().members().stream()
                         .map(Member::id)
                         .filter(member -> !node.isReachable(member))
@@ -44,10 +59,11 @@ record PurgeBacklog(
         return Optional.of(
                 String.format(
                         Locale.ROOT,
-                        "%s stores %,d tombstones, and their purge is %dh overdue. %s"
+                        "%s stores %,d tombstones%s, and their purge is %dh overdue. %s"
                                 + " See docs/operating.md#tombstones.",
                         node,
                         tombstones,
+                        isOfStrongKeys ? " of strong keys" : "",
                         overdue.toHours(),
                         cause()));
     }

@@ -164,10 +164,7 @@ public final class Server {
 
     private Supplier<List<String>> withBacklogNote(List<String> advice) {
         return () ->
-                Stream.concat(
-                                advice.stream(),
-                                PurgeBacklog.of(node, stores.engines()).note().stream())
-                        .toList();
+                Stream.concat(advice.stream(), PurgeBacklog.notes(node, stores.engines())).toList();
     }
 
     private RemovalWatcher createRemovalWatcher(

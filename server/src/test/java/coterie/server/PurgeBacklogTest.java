@@ -1,8 +1,19 @@
 package coterie.server;
 
+import static coterie.replication.testkit.ScriptedCluster.id;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.ring.NodeId;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.WriteOptions;
+import coterie.replication.strong.register.Condition;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.ring.Key;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -11,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class PurgeBacklogTest {
 
-    private static final NodeId N1 = new NodeId("n1");
+    private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
     @ParameterizedTest
     @CsvSource({
@@ -24,7 +35,8 @@ class PurgeBacklogTest {
             boolean isMemberDown, boolean isRingChanging, boolean isRepairEnabled, String cause) {
         PurgeBacklog backlog =
                 new PurgeBacklog(
-                        N1,
+                        id("n1"),
+                        false,
                         120_000,
                         Duration.ofMinutes(190),
                         isMemberDown ? List.of("n3") : List.of(),
@@ -36,10 +48,49 @@ class PurgeBacklogTest {
     }
 
     @Test
-    void briefOutageGetsNoNote() {
-        assertThat(
-                        new PurgeBacklog(N1, 1, Duration.ofMinutes(59), List.of("n3"), false, true)
-                                .note())
-                .isEmpty();
+    void nodeCountsBothKindsOfTombstoneAfterALongOutageButNotAfterABriefOne() {
+        ScriptedCluster cluster = new ScriptedCluster(3, 1);
+        List.of("n1", "n2", "n3").forEach(node -> cluster.registerDisk(node, Runnable::run));
+        cluster.advanceMillis(15_000);
+        cluster.stop("n3");
+        for (String key : List.of("a", "b")) {
+            write(cluster, key, new Content("text/plain", new byte[1]));
+            write(cluster, key, Tombstone.TOMBSTONE);
+        }
+        String first = cluster.membership().ring().members().getFirst().id().value();
+        cluster.shard(first).requestFlush();
+
+        cluster.jumpWallClocks(Duration.ofMinutes(50).toMillis());
+        cluster.advanceMillis(20_000);
+        assertThat(notes(cluster, first)).isEmpty();
+
+        cluster.jumpWallClocks(Duration.ofHours(3).toMillis());
+        cluster.advanceMillis(20_000);
+        assertThat(notes(cluster, first))
+                .allMatch(note -> note.contains("It waits for n3 to return"))
+                .satisfiesExactly(
+                        note -> assertThat(note).contains("2 tombstones, and their purge is 3h"),
+                        note -> assertThat(note).contains("2 tombstones of strong keys, and"));
+    }
+
+    private static List<String> notes(ScriptedCluster cluster, String node) {
+        return PurgeBacklog.notes(cluster.node(node), List.of(cluster.engine(node))).toList();
+    }
+
+    private static void write(ScriptedCluster cluster, String name, Value value) {
+        Key key = Key.of("b", name.getBytes(UTF_8));
+        WriteOptions overwrite = WriteOptions.DEFAULT.withOverwrite(true);
+        KeyWrite store = new KeyWrite.Store(value);
+        cluster.node("n1")
+                .ordinaryKeys()
+                .put(
+                        new PutRequest(key, store, null, null, overwrite, TIMEOUT_NANOS, null),
+                        _ -> {});
+        StrongRequest.Change change =
+                new StrongRequest.Change(Condition.Always.ALWAYS, value, null);
+        cluster.node("n1")
+                .strongKeys()
+                .execute(new StrongRequest(key, change, null, TIMEOUT_NANOS), _ -> {});
+        cluster.advanceMillis(1_000);
     }
 }

@@ -5,6 +5,7 @@ import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.PartitionScanner;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.shard.TaskGroup;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest;
@@ -25,10 +26,13 @@ import coterie.storage.version.PackedEntries;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps map counters small by summing their partial totals into one, which is called {@link
@@ -39,8 +43,8 @@ final class CounterCompactor {
 
     private static final long BYTES_PER_TOTAL = 64;
 
-    /** A fold takes two round trips, which may go to another region. */
-    private static final int MAX_FOLDS_IN_FLIGHT = 32;
+    /** A fold takes two round trips, so this is about 600 maps a second if each is 100 ms. */
+    private static final int MAX_FOLDS_IN_FLIGHT = 128;
 
     /** Each has one page of maps in the queue of folds, so they take turns. */
     private static final int MAX_RUNNING_PARTITIONS = 8;
@@ -50,7 +54,14 @@ final class CounterCompactor {
     private final JobQueue<PartitionId, Boolean> jobs;
     private final JobQueue<Fold, Boolean> folds;
 
-    private record Fold(PartitionId partition, Epoch epoch, FoldScan.Entry map, Runnable onDone) {}
+    private final Map<PartitionId, Unfolded> unfolded = new TreeMap<>();
+    private volatile @Nullable Long oldestUnfoldedNanos;
+
+    private record Fold(
+            PartitionId partition, Epoch epoch, FoldScan.Entry map, Consumer<Boolean> onResult) {}
+
+    /** At that time, a pass left maps whose totals were listed up to that commit. */
+    private record Unfolded(long commit, long sinceNanos) {}
 
     /**
      * @param isCoveredByPurgeProof whether the {@link PurgeProof} of a partition covers a commit
@@ -69,7 +80,7 @@ final class CounterCompactor {
                         shard.environment(),
                         MAX_FOLDS_IN_FLIGHT,
                         this::fold,
-                        (fold, _) -> fold.onDone.run());
+                        (fold, isFolded) -> fold.onResult.accept(isFolded));
     }
 
     /** Proposes to fold each map of the partition that has too many totals. */
@@ -82,26 +93,69 @@ final class CounterCompactor {
 
     private void foldPartition(PartitionId partition, Consumer<Boolean> onDone) {
         Epoch epoch = shard.epoch();
+        LongSummaryStatistics leftCommits = new LongSummaryStatistics();
         new PartitionScanner<FoldScan.Entry>(
                         shard,
                         after -> new FoldScan(partition, after, false),
                         () -> epoch.equals(shard.epoch()))
                 .run(
-                        (page, next) -> foldPage(partition, epoch, page.entries(), next),
-                        () -> onDone.accept(true));
+                        (page, next) -> {
+                            TaskGroup tasks = new TaskGroup(() -> next.accept(0));
+                            for (FoldScan.Entry map : page.entries()) {
+                                Runnable onEnded = tasks.add();
+                                Consumer<Boolean> onResult =
+                                        isFolded -> {
+                                            if (!isFolded) {
+                                                leftCommits.accept(map.commit());
+                                            }
+                                            onEnded.run();
+                                        };
+                                folds.add(new Fold(partition, epoch, map, onResult));
+                            }
+                            tasks.close();
+                        },
+                        () -> {
+                            if (epoch.equals(shard.epoch())) {
+                                recordBacklog(partition, leftCommits);
+                            }
+                            onDone.accept(true);
+                        });
     }
 
-    private void foldPage(
-            PartitionId partition, Epoch epoch, List<FoldScan.Entry> maps, LongConsumer nextPage) {
-        int[] remaining = {maps.size() + 1};
-        Runnable onDone =
-                () -> {
-                    if (--remaining[0] == 0) {
-                        nextPage.accept(0);
-                    }
-                };
-        maps.forEach(map -> folds.add(new Fold(partition, epoch, map, onDone)));
-        onDone.run();
+    /** The index has no times, so the backlog is as old as the first pass that left one of it. */
+    private void recordBacklog(PartitionId partition, LongSummaryStatistics leftCommits) {
+        Unfolded earlier = unfolded.get(partition);
+        if (leftCommits.getCount() == 0) {
+            unfolded.remove(partition);
+        } else if (earlier == null || leftCommits.getMin() > earlier.commit) {
+            unfolded.put(
+                    partition, new Unfolded(leftCommits.getMax(), shard.environment().nanos()));
+        }
+        publishBacklog();
+    }
+
+    /** Forgets the backlog of the partitions that another node now folds. */
+    void onRingChanged() {
+        unfolded.keySet()
+                .removeIf(partition ->
+                        !shard.placement().readReplicas(partition).first().equals(shard.self()));
+        publishBacklog();
+    }
+
+    private void publishBacklog() {
+        oldestUnfoldedNanos =
+                unfolded.values().stream()
+                        .map(Unfolded::sinceNanos)
+                        .reduce((first, second) -> first - second < 0 ? first : second)
+                        .orElse(null);
+    }
+
+    /** How much longer than two rounds of repair a map has awaited its fold, or 0. Thread-safe. */
+    long overdueMillis() {
+        Long sinceNanos = oldestUnfoldedNanos;
+        long millis =
+                sinceNanos == null ? 0 : (shard.environment().nanos() - sinceNanos) / 1_000_000;
+        return Math.max(0, millis - 2 * shard.settings().repair().intervalMillis());
     }
 
     private void fold(Fold fold, Consumer<Boolean> onDone) {
@@ -111,11 +165,9 @@ final class CounterCompactor {
             return;
         }
         long pauseNanos = shard.budget().spendOnWrite(fold.map.totals().size() * BYTES_PER_TOTAL);
-        new FoldProposal(
-                        fold.partition,
-                        fold.map,
-                        () -> shard.environment().schedule(pauseNanos, () -> onDone.accept(true)))
-                .start();
+        Consumer<Boolean> afterPause =
+                isFolded -> shard.environment().schedule(pauseNanos, () -> onDone.accept(isFolded));
+        new FoldProposal(fold.partition, fold.map, afterPause).start();
     }
 
     /** Serves a request from the first primary. */
@@ -162,7 +214,7 @@ final class CounterCompactor {
      * replicas reported, and then tells the replicas to list their totals again. A small folded map
      * spreads with the next write or repair.
      */
-    private final class FoldProposal extends Operation<Void> implements UpdateListener {
+    private final class FoldProposal extends Operation<Boolean> implements UpdateListener {
 
         private final PartitionId partition;
         private final Key key;
@@ -171,8 +223,8 @@ final class CounterCompactor {
         private int pendingReplies;
         private volatile boolean isOutdated;
 
-        FoldProposal(PartitionId partition, FoldScan.Entry map, Runnable onDone) {
-            super(shard, PurgeOperation.TIMEOUT_NANOS, _ -> onDone.run());
+        FoldProposal(PartitionId partition, FoldScan.Entry map, Consumer<Boolean> onDone) {
+            super(shard, PurgeOperation.TIMEOUT_NANOS, onDone);
             this.partition = partition;
             this.key = map.key();
             this.peers = shard.placement().readReplicas(partition).followers(map.replicaCount());
@@ -205,7 +257,7 @@ final class CounterCompactor {
                                 onDone.run();
                             }
                         },
-                        _ -> finish(null));
+                        _ -> finish(false));
             }
         }
 
@@ -223,7 +275,7 @@ final class CounterCompactor {
                     replicate(store.record());
                 }
             }
-            sendToPeers(Phase.DROP, () -> finish(null));
+            sendToPeers(Phase.DROP, () -> finish(true));
         }
 
         /** The patches that replicate a large map's updates do not carry a fold. */
@@ -247,12 +299,12 @@ final class CounterCompactor {
         @Override
         protected void onRingChanged() {
             isOutdated = true;
-            finish(null);
+            finish(false);
         }
 
         @Override
         protected void onDeadline() {
-            finish(null);
+            finish(false);
         }
     }
 }

@@ -96,6 +96,7 @@ public final class TombstoneCollector {
     public void onRingChanged() {
         restartProofs();
         scheduler.onRingChanged();
+        counterCompactor.onRingChanged();
         oldestHintNanosByMember
                 .keySet()
                 .removeIf(member -> !shard.rings().topology().hasMember(member));
@@ -149,6 +150,11 @@ public final class TombstoneCollector {
         return scheduler.overdueMillis();
     }
 
+    /** See {@link CounterCompactor#overdueMillis}. */
+    public long overdueFoldMillis() {
+        return counterCompactor.overdueMillis();
+    }
+
     private void review() {
         shard.publishOldestHintAge();
         scheduler.review();
@@ -165,9 +171,7 @@ public final class TombstoneCollector {
             if ((isProven || isSurveyDue)
                     && shard.placement().readReplicas(partition).first().equals(shard.self())) {
                 scheduler.startIfWorthwhile(partition);
-                if (isProven) {
-                    counterCompactor.schedule(partition);
-                }
+                counterCompactor.schedule(partition);
             }
         });
     }

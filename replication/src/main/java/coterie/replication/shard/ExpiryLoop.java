@@ -6,7 +6,6 @@ import coterie.storage.Change;
 import coterie.storage.CommitStep;
 import coterie.storage.ExpireValues;
 import coterie.storage.ExpiryScan;
-import coterie.storage.Page;
 import coterie.storage.Slot;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
@@ -14,7 +13,6 @@ import coterie.storage.version.Value;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Frees expired values. It scans a shard's expiry index once a second, within the background
@@ -27,41 +25,61 @@ public final class ExpiryLoop {
     static final int PAGE_ROWS = 128;
     private static final long INTERVAL_NANOS = 1_000_000_000L;
 
-    /**
-     * The budget cost of a row. A whole page is charged as one write: at one write per row, a busy
-     * node would free values more slowly than clients write them.
-     */
-    private static final long RECORD_COST_BYTES = 64;
+    /** Local pages share their commits, and so their syncs. */
+    private static final int LOCAL_PAGES_IN_FLIGHT = 8;
 
-    private static final long REGISTER_COST_BYTES = 1_024;
+    /** The budget cost of a row, apart from its write. */
+    public static final long ROW_BYTES = 64;
 
     private final ShardContext shard;
     private final boolean isForStrongKeys;
+    private final PageWindow window;
     private final Handler handler;
     private boolean isStarted;
-    private volatile long overdueMillis;
+    private boolean isFirstPage;
+    private long previousUntilMillis = Long.MIN_VALUE;
+    private volatile long oldestDueMillis = Value.NEVER;
 
-    /** Frees the values of one page. */
+    /** Frees the values of one page, and charges the budget for them. */
     @FunctionalInterface
     public interface Handler {
-        /** Runs {@code onDone} whether or not it succeeds. Rows that remain are retried. */
-        void free(List<ExpiryScan.Entry> rows, long untilMillis, Runnable onDone);
+        /**
+         * Runs {@code onDone} whether or not it succeeds. Rows that remain are retried.
+         *
+         * @param previousUntilMillis the latest expiry time that the previous pass included
+         */
+        void free(
+                List<ExpiryScan.Entry> rows,
+                long untilMillis,
+                long previousUntilMillis,
+                Runnable onDone);
     }
 
-    public ExpiryLoop(ShardContext shard, boolean isForStrongKeys, Handler handler) {
+    private ExpiryLoop(
+            ShardContext shard, boolean isForStrongKeys, PageWindow window, Handler handler) {
         this.shard = shard;
         this.isForStrongKeys = isForStrongKeys;
+        this.window = window;
         this.handler = handler;
     }
 
     /** The loop for ordinary keys, which frees each page in one commit. */
     public static ExpiryLoop forOrdinaryKeys(ShardContext shard) {
         return new ExpiryLoop(
-                shard, false, (rows, until, onDone) -> freeRecords(shard, rows, until, onDone));
+                shard,
+                false,
+                new PageWindow(shard, () -> LOCAL_PAGES_IN_FLIGHT),
+                (rows, until, _, onDone) -> freeRecords(shard, rows, until, onDone));
+    }
+
+    public static ExpiryLoop forStrongKeys(ShardContext shard, Handler handler) {
+        return new ExpiryLoop(shard, true, PageWindow.forRoundTrips(shard), handler);
     }
 
     private static void freeRecords(
             ShardContext shard, List<ExpiryScan.Entry> rows, long untilMillis, Runnable onDone) {
+        BackgroundBudget budget = shard.budget();
+        long _ = budget.spend(budget.transferCostBytes(rows.size(), rows.size() * ROW_BYTES));
         // The index may have several rows for a key, but a commit may change each key only once.
         SortedMap<Key, CommitStep> steps = new TreeMap<>();
         int[] completed = {0};
@@ -93,9 +111,12 @@ public final class ExpiryLoop {
         }
     }
 
-    /** How long the oldest row had been due at the last scan, or 0. Thread-safe. */
+    /** How long the first row of the latest pass has been due, or 0. Thread-safe. */
     public long overdueMillis() {
-        return overdueMillis;
+        long dueMillis = oldestDueMillis;
+        return dueMillis == Value.NEVER
+                ? 0
+                : Math.max(0, shard.clusterClock().millis() - DELETION_DELAY_MILLIS - dueMillis);
     }
 
     private void schedulePass() {
@@ -103,59 +124,42 @@ public final class ExpiryLoop {
     }
 
     private void runPass() {
-        long nowMillis =
-                shard.engine().mayHaveExpiringValues()
-                        ? shard.clusterClock().trustedMillisOrRequestGrant()
-                        : Value.NO_TIME;
+        if (!shard.engine().mayHaveExpiringValues()) {
+            oldestDueMillis = Value.NEVER;
+            schedulePass();
+            return;
+        }
+        long nowMillis = shard.clusterClock().trustedMillisOrRequestGrant();
         if (nowMillis == Value.NO_TIME) {
             schedulePass();
         } else {
-            scan(nowMillis - DELETION_DELAY_MILLIS, null);
+            scan(nowMillis - DELETION_DELAY_MILLIS);
         }
     }
 
-    private void scan(long untilMillis, ExpiryScan.@Nullable Entry after) {
-        shard.engine()
-                .scan(
-                        new ExpiryScan(isForStrongKeys, untilMillis, after, PAGE_ROWS),
-                        page -> {
-                            if (page == null) {
-                                schedulePass();
-                            } else if (page.entries().isEmpty()) {
-                                overdueMillis = 0;
-                                schedulePass();
-                            } else {
-                                free(page, untilMillis);
-                            }
-                        });
+    private void scan(long untilMillis) {
+        isFirstPage = true;
+        TaskGroup pages =
+                new TaskGroup(() -> {
+                    previousUntilMillis = untilMillis;
+                    schedulePass();
+                });
+        window.<ExpiryScan.Entry, ExpiryScan.Entry>scan(
+                after -> new ExpiryScan(isForStrongKeys, untilMillis, after, PAGE_ROWS),
+                () -> true,
+                (rows, onDone) -> free(rows, untilMillis, pages.add(onDone)),
+                pages::close);
     }
 
-    private void free(Page<ExpiryScan.Entry, ExpiryScan.Entry> page, long untilMillis) {
-        List<ExpiryScan.Entry> rows = page.entries();
-        overdueMillis =
-                Math.max(
-                        0,
-                        shard.clusterClock().millis()
-                                - DELETION_DELAY_MILLIS
-                                - rows.getFirst().expiresAtMillis());
-        ExpiryScan.Entry resume = page.resumeAfter();
-        handler.free(
-                rows,
-                untilMillis,
-                () -> {
-                    long pauseNanos =
-                            shard.budget()
-                                    .spendOnWrite(
-                                            rows.size()
-                                                    * (isForStrongKeys
-                                                            ? REGISTER_COST_BYTES
-                                                            : RECORD_COST_BYTES));
-                    shard.environment()
-                            .schedule(
-                                    pauseNanos,
-                                    resume == null
-                                            ? this::schedulePass
-                                            : () -> scan(untilMillis, resume));
-                });
+    private void free(List<ExpiryScan.Entry> rows, long untilMillis, Runnable onDone) {
+        if (isFirstPage) {
+            isFirstPage = false;
+            oldestDueMillis = rows.isEmpty() ? Value.NEVER : rows.getFirst().expiresAtMillis();
+        }
+        if (rows.isEmpty()) {
+            onDone.run();
+        } else {
+            handler.free(rows, untilMillis, previousUntilMillis, onDone);
+        }
     }
 }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.SequencedSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 
 /**
  * Runs background jobs on partitions in order of arrival, a limited number at a time. A job is
@@ -17,7 +18,7 @@ import java.util.function.Consumer;
 public final class JobQueue<J, R> {
 
     private final Environment environment;
-    private final int maxRunning;
+    private final IntSupplier maxRunning;
     private final BiConsumer<J, Consumer<R>> runner;
     private final BiConsumer<J, R> onResult;
     private final SequencedSet<J> waiting = new LinkedHashSet<>();
@@ -31,6 +32,14 @@ public final class JobQueue<J, R> {
     public JobQueue(
             Environment environment,
             int maxRunning,
+            BiConsumer<J, Consumer<R>> runner,
+            BiConsumer<J, R> onResult) {
+        this(environment, () -> maxRunning, runner, onResult);
+    }
+
+    JobQueue(
+            Environment environment,
+            IntSupplier maxRunning,
             BiConsumer<J, Consumer<R>> runner,
             BiConsumer<J, R> onResult) {
         this.environment = environment;
@@ -75,7 +84,7 @@ public final class JobQueue<J, R> {
             return; // avoids recursion when jobs complete synchronously
         }
         isStarting = true;
-        while (running.size() < maxRunning && !waiting.isEmpty()) {
+        while (running.size() < maxRunning.getAsInt() && !waiting.isEmpty()) {
             J job = waiting.removeFirst();
             running.add(job);
             runner.accept(

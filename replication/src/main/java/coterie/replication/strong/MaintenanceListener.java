@@ -10,6 +10,9 @@ interface MaintenanceListener {
     /** The key's register has changed, so the next sweep has to examine it. */
     void onRegisterChanged(PartitionId partition, Key key);
 
+    /** Called when this replica has voted for a state that may be purged at that time. */
+    void onTombstoneStored(PartitionId partition, long dueMillis);
+
     /**
      * Called when a proposal of this shard was chosen, and the replica has not confirmed a vote.
      */

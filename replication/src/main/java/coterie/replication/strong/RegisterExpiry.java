@@ -5,7 +5,9 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ExpiryLoop;
+import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.shard.TaskGroup;
 import coterie.replication.strong.register.PartitionState;
 import coterie.ring.Key;
 import coterie.storage.ExpiryScan;
@@ -14,35 +16,68 @@ import coterie.storage.RegisterRows;
 import coterie.storage.RegisterUpdateListener;
 import coterie.storage.version.Value;
 import java.util.List;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 
 /**
  * Frees the expired values of strong keys that no client reads. A replica cannot change a register
- * by itself, so it reads the key, which makes the key's proposer delete the value.
- *
- * @param reader sends a request to a register of this shard
+ * by itself, so the key's proposer has to read it, and thereby deletes the value. The other
+ * replicas ask it to only if the value outlasts a pass, for example because the proposer lacks it.
  */
-record RegisterExpiry(
-        ShardContext shard,
-        RegisterRepair repair,
-        BiConsumer<StrongRequest, Consumer<StrongOutcome>> reader)
-        implements ExpiryLoop.Handler {
+final class RegisterExpiry implements ExpiryLoop.Handler {
+
+    /** Forwarded reads count against the proposer's limit on requests, as its clients do. */
+    private static final int MAX_FORWARDED_READS = 128;
+
+    private static final long REGISTER_COST_BYTES = 1_024;
+
+    private final ShardContext shard;
+    private final RegisterRepair repair;
+    private final StrongCoordinator coordinator;
+    private final JobQueue<Leftover, Boolean> leftovers;
+
+    private record Leftover(ExpiryScan.Entry entry, Runnable onDone) {}
+
+    RegisterExpiry(ShardContext shard, RegisterRepair repair, StrongCoordinator coordinator) {
+        this.shard = shard;
+        this.repair = repair;
+        this.coordinator = coordinator;
+        this.leftovers =
+                new JobQueue<>(
+                        shard.environment(),
+                        MAX_FORWARDED_READS,
+                        (leftover, onDone) -> free(leftover.entry, () -> onDone.accept(true)),
+                        (leftover, _) -> leftover.onDone.run());
+    }
+
     @Override
-    public void free(List<ExpiryScan.Entry> entries, long untilMillis, Runnable onDone) {
-        int[] remaining = {entries.size()};
-        Runnable onEntryDone =
-                () -> {
-                    if (--remaining[0] == 0) {
-                        onDone.run();
-                    }
-                };
-        entries.forEach(entry -> ifStillStored(entry, () -> read(entry, onEntryDone), onEntryDone));
+    public void free(
+            List<ExpiryScan.Entry> entries,
+            long untilMillis,
+            long previousUntilMillis,
+            Runnable onDone) {
+        if (!shard.rings().metadata().strong().hasReplicaCount()) {
+            onDone.run();
+            return;
+        }
+        TaskGroup tasks = new TaskGroup(onDone);
+        for (ExpiryScan.Entry entry : entries) {
+            long _ = shard.budget().spend(ExpiryLoop.ROW_BYTES);
+            if (coordinator.isProposer(entry.key())) {
+                free(entry, tasks.add());
+            } else if (entry.expiresAtMillis() <= previousUntilMillis) {
+                leftovers.add(new Leftover(entry, tasks.add()));
+            }
+        }
+        tasks.close();
+    }
+
+    private void free(ExpiryScan.Entry entry, Runnable onDone) {
+        long _ = shard.budget().spendOnWrite(REGISTER_COST_BYTES);
+        ifStillStored(entry, () -> read(entry, onDone), onDone);
     }
 
     private void read(ExpiryScan.Entry entry, Runnable onDone) {
         Key key = entry.key();
-        reader.accept(
+        coordinator.propose(
                 new StrongRequest(
                         key, StrongRequest.Read.READ, null, Proposers.BACKGROUND_TIMEOUT_NANOS),
                 outcome -> {

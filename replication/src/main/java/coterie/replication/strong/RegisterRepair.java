@@ -229,9 +229,9 @@ final class RegisterRepair {
 
     /**
      * Purges a tombstone if all replicas have voted for it in this ballot, and no ring change is in
-     * progress.
+     * progress. Reports whether it did.
      */
-    void purgeTombstone(Key key, Ballot ballot, Runnable onDone) {
+    void purgeTombstone(Key key, Ballot ballot, Consumer<Boolean> onDone) {
         Epoch epoch = shard.epoch();
         int replicaCount = StrongPlacement.acceptorSet(shard, key).members().size();
         AcceptorPoll.queryAll(
@@ -250,9 +250,9 @@ final class RegisterRepair {
                                 replica,
                                 key,
                                 new AcceptorRequest.PurgeTombstone(ballot),
-                                _ -> onDone.run());
+                                _ -> onDone.accept(true));
                     } else {
-                        onDone.run();
+                        onDone.accept(false);
                     }
                 });
     }

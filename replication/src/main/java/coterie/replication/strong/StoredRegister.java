@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.shard.RetentionClock;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.PartitionState;
@@ -7,6 +8,7 @@ import coterie.replication.strong.register.Receipts;
 import coterie.replication.strong.register.Register;
 import coterie.replication.strong.register.Register.VoteIntegrity;
 import coterie.replication.strong.register.RegisterCodec;
+import coterie.replication.strong.register.RegisterState;
 import coterie.ring.Key;
 import coterie.storage.RegisterRow;
 import coterie.storage.RegisterRows;
@@ -109,7 +111,18 @@ record StoredRegister(long storedMillis, Register register) {
 
     /** Whether the register, which must be purgeable, holds a receipt or a transaction record. */
     boolean holdsRequestResult() {
-        return register.state().isPresent() || !register.state().receipts().equals(Receipts.NONE);
+        return holdsRequestResult(register.state());
+    }
+
+    private static boolean holdsRequestResult(RegisterState state) {
+        return state.isPresent() || !state.receipts().equals(Receipts.NONE);
+    }
+
+    /** How long a purgeable state is kept, for retries and for the bucket's change feed. */
+    static long retentionMillis(ShardContext shard, Key key, RegisterState state) {
+        return Math.max(
+                shard.feedRetentionMillis(key),
+                holdsRequestResult(state) ? RetentionClock.RETENTION_MILLIS : MIN_RETENTION_MILLIS);
     }
 
     /** How much longer the bucket's change feed needs this tombstone, or 0. */

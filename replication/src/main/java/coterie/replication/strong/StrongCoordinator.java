@@ -20,6 +20,7 @@ import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.storage.version.Content;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
@@ -137,7 +138,13 @@ final class StrongCoordinator {
         return selector.isInOtherRegion(selector.candidates(key).peek());
     }
 
-    private void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
+    /** Whether this node would propose the key's next change itself. */
+    boolean isProposer(Key key) {
+        return shard.self().equals(selector.candidates(key).peek());
+    }
+
+    /** Executes the request in a Paxos round of the key's proposer, even if it is a read. */
+    void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
         Deque<NodeId> candidates = selector.candidates(request.key());
         if (!shard.self().equals(candidates.peek())) {
             new StrongForwardOperation(shard, request, selector, candidates, listener).start();
@@ -240,6 +247,7 @@ final class StrongCoordinator {
         KeyProposer.Listener onResult =
                 (outcome, states) -> listener.accept(toOutcome(request, outcome, states));
         cleanup.onProposed(request);
+        recordClientWrite(request.action());
         if (request.action() instanceof StrongRequest.Change change && change.requestId() != null) {
             new IdempotentWrite(shard, proposers, archive, request, change, onResult).start();
         } else {
@@ -248,6 +256,18 @@ final class StrongCoordinator {
                     request.toOperation(proposers::nextVersion),
                     request.timeoutNanos(),
                     onResult);
+        }
+    }
+
+    /** Lets the background budget follow the load. A value that expires implies a delete. */
+    private void recordClientWrite(StrongRequest.Action action) {
+        if (!(action instanceof StrongRequest.Read || action instanceof StrongRequest.Inspect)) {
+            shard.budget().recordClientWrite(0);
+        }
+        if (action instanceof StrongRequest.Change change
+                && change.value() instanceof Content content
+                && content.hasExpiry()) {
+            shard.budget().recordClientWrite(0);
         }
     }
 

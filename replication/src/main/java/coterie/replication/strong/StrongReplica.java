@@ -322,7 +322,7 @@ final class StrongReplica {
                                     !(reply.get() instanceof AcceptorReply.CurrentState);
                             isDiskFull &= mayUseReserve;
                         }
-                        maintenance.onRegisterChanged(partition, request.key());
+                        onStored(partition, request, reply);
                         listener.accept(toPeerReply(request, reply));
                     }
 
@@ -342,6 +342,21 @@ final class StrongReplica {
                         RegisterRowUpdate.of(
                                 bytes, mayUseReserve, newUpdate(request.key(), request.request())),
                         storageListener);
+    }
+
+    private void onStored(
+            PartitionId partition,
+            RegisterRequest.AcceptorCall request,
+            Optional<AcceptorReply> reply) {
+        maintenance.onRegisterChanged(partition, request.key());
+        if (request.request() instanceof AcceptorRequest.Accept accept
+                && accept.state().isPurgeable()
+                && reply.orElse(null) instanceof AcceptorReply.Voted) {
+            maintenance.onTombstoneStored(
+                    partition,
+                    shard.environment().wallMillis()
+                            + StoredRegister.retentionMillis(shard, request.key(), accept.state()));
+        }
     }
 
     private void onUpdateFinished(Key key) {

@@ -81,8 +81,7 @@ public final class StrongShard {
         this.sweeps = new SweepScheduler(shard, partitionIds, partitions, repair);
         this.missedVotes = new MissedVotes(shard, repair, sweeps.staleReplicas());
         this.expiry =
-                new ExpiryLoop(
-                        shard, true, new RegisterExpiry(shard, repair, this::executeOnRegister));
+                ExpiryLoop.forStrongKeys(shard, new RegisterExpiry(shard, repair, coordinator));
     }
 
     /** Executes a client's single-key request. */
@@ -344,6 +343,16 @@ public final class StrongShard {
         return expiry.overdueMillis();
     }
 
+    /** See {@link WaitingTombstones#overdueMillis}. */
+    public long overdueTombstoneMillis() {
+        return sweeps.waitingTombstones().overdueMillis();
+    }
+
+    /** See {@link WaitingTombstones#count}. */
+    public long waitingTombstones() {
+        return sweeps.waitingTombstones().count();
+    }
+
     private void onPartitionReady(PartitionId partition) {
         sweeps.onPartitionReady(partition);
     }
@@ -353,6 +362,11 @@ public final class StrongShard {
         @Override
         public void onRegisterChanged(PartitionId partition, Key key) {
             sweeps.markDirty(partition, key);
+        }
+
+        @Override
+        public void onTombstoneStored(PartitionId partition, long dueMillis) {
+            sweeps.waitingTombstones().add(partition, 1, dueMillis);
         }
 
         @Override

@@ -1,9 +1,10 @@
 package coterie.replication.strong;
 
 import coterie.replication.shard.Event;
-import coterie.replication.shard.PartitionScanner;
+import coterie.replication.shard.PageWindow;
 import coterie.replication.shard.PeerCall;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.shard.TaskGroup;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.PartitionState;
@@ -21,6 +22,7 @@ import coterie.storage.RegisterRowScan;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterRows;
 import coterie.storage.RegisterUpdateListener;
+import coterie.storage.TableScan;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -29,7 +31,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,16 +51,30 @@ final class Sweep {
 
     private final ShardContext shard;
     private final RegisterRepair repair;
+    private final PageWindow window;
     private final PartitionId partition;
     private final PartitionState state;
     private final boolean isLossAccepted;
-    private final Consumer<Key> onUnfinishedKey;
-    private final Consumer<NodeId> onUnconfirmedPeer;
-    private LongConsumer scheduleNextPage = _ -> {};
+    private final Listener listener;
+    private final TaskGroup pages;
 
     private long nextSweepMillis = Long.MAX_VALUE;
     private int unrepairedKeyCount;
-    private int pendingTasks;
+
+    /** Receives what a sweep leaves for later. */
+    interface Listener {
+
+        /** The next sweep has to examine the key again. */
+        void onUnfinishedKey(Key key);
+
+        /** The peer may still lack an examined register. */
+        void onUnconfirmedPeer(NodeId peer);
+
+        /** A tombstone remains, which is or was due at that time. */
+        void onWaitingTombstone(long dueMillis);
+
+        void onFinished(Result result);
+    }
 
     /**
      * The result of a sweep.
@@ -75,30 +91,28 @@ final class Sweep {
      *     node is not a replica
      * @param isLossAccepted whether an operator has accepted the loss of registers that cannot be
      *     repaired
-     * @param onUnfinishedKey receives the keys that the next sweep has to examine again
-     * @param onUnconfirmedPeer receives the peers that may still lack an examined register
      */
     Sweep(
             ShardContext shard,
             RegisterRepair repair,
+            PageWindow window,
             PartitionId partition,
             PartitionState state,
             boolean isLossAccepted,
-            Consumer<Key> onUnfinishedKey,
-            Consumer<NodeId> onUnconfirmedPeer) {
-        this.onUnconfirmedPeer = onUnconfirmedPeer;
-        this.onUnfinishedKey = onUnfinishedKey;
+            Listener listener) {
         this.shard = shard;
         this.repair = repair;
+        this.window = window;
         this.partition = partition;
         this.state = state;
         this.isLossAccepted = isLossAccepted;
+        this.listener = listener;
+        this.pages = new TaskGroup(() -> listener.onFinished(result()));
     }
 
     /** Examines the registers of a {@link SweepScope}. */
-    void start(long[] hashes, List<Key> keys, Consumer<Result> listener) {
-        examineInBatches(
-                hashes, 0, () -> examineInBatches(keys, 0, () -> listener.accept(result())));
+    void start(long[] hashes, List<Key> keys) {
+        examineInBatches(hashes, 0, () -> examineInBatches(keys, 0, pages::close));
     }
 
     private void examineInBatches(List<Key> keys, int from, Runnable onDone) {
@@ -107,11 +121,9 @@ final class Sweep {
             return;
         }
         List<Key> batch = keys.subList(from, Math.min(keys.size(), from + PAGE_REGISTERS));
-        new PartitionScanner<RegisterRowScan.Entry>(
-                        shard,
-                        after -> new RegisterLookup(partition, batch, after, PAGE_BYTES),
-                        this::isEpochCurrent)
-                .run(this::onPage, () -> examineInBatches(keys, from + batch.size(), onDone));
+        scan(
+                after -> new RegisterLookup(partition, batch, after, PAGE_BYTES),
+                () -> examineInBatches(keys, from + batch.size(), onDone));
     }
 
     private void examineInBatches(long[] hashes, int from, Runnable onDone) {
@@ -121,32 +133,36 @@ final class Sweep {
         }
         long[] batch =
                 Arrays.copyOfRange(hashes, from, Math.min(hashes.length, from + PAGE_REGISTERS));
-        new PartitionScanner<RegisterRowScan.Entry>(
-                        shard,
-                        after -> new RegisterLookup(partition, batch, after, PAGE_BYTES),
-                        this::isEpochCurrent)
-                .run(this::onPage, () -> examineInBatches(hashes, from + batch.length, onDone));
+        scan(
+                after -> new RegisterLookup(partition, batch, after, PAGE_BYTES),
+                () -> examineInBatches(hashes, from + batch.length, onDone));
     }
 
     /** Examines all registers. */
-    void start(Consumer<Result> listener) {
-        new PartitionScanner<RegisterRowScan.Entry>(
-                        shard,
-                        after -> new RegisterRowScan(partition, after, PAGE_REGISTERS, PAGE_BYTES),
-                        this::isEpochCurrent)
-                .run(this::onPage, () -> listener.accept(result()));
+    void start() {
+        scan(
+                after -> new RegisterRowScan(partition, after, PAGE_REGISTERS, PAGE_BYTES),
+                pages::close);
+    }
+
+    private void scan(
+            Function<@Nullable Key, TableScan<Page<RegisterRowScan.Entry, Key>>> scanAfter,
+            Runnable onRead) {
+        window.scan(
+                scanAfter,
+                this::isEpochCurrent,
+                (entries, onDone) -> examine(entries, new TaskGroup(pages.add(onDone))),
+                onRead);
     }
 
     private boolean isEpochCurrent() {
         return state.epoch() == shard.epoch().value();
     }
 
-    private void onPage(Page<RegisterRowScan.Entry, Key> page, LongConsumer next) {
-        scheduleNextPage = next;
-        pendingTasks++;
+    private void examine(List<RegisterRowScan.Entry> entries, TaskGroup tasks) {
         List<Key> obsoleteKeys = new ArrayList<>();
         SortedMap<Key, Ballot> ballots = new TreeMap<>();
-        for (RegisterRowScan.Entry entry : page.entries()) {
+        for (RegisterRowScan.Entry entry : entries) {
             long _ = shard.budget().spend(StoredRegister.OVERHEAD_BYTES + entry.row().sizeBytes());
             StoredRegister stored = StoredRegister.decodeIfIntact(entry.row(), state);
             if (state.role() == ReplicaRole.NONE
@@ -155,21 +171,22 @@ final class Sweep {
             } else if (stored == null) {
                 shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
                 repair.checkForLoss(entry.key());
-                repair(entry.key(), isLossAccepted, null);
+                repair(entry.key(), isLossAccepted, null, tasks);
             } else {
-                examine(entry.key(), stored, obsoleteKeys, ballots);
+                examine(entry.key(), stored, obsoleteKeys, ballots, tasks);
             }
         }
-        remove(obsoleteKeys);
-        compareWithPeers(ballots);
-        onTaskDone();
+        remove(obsoleteKeys, tasks);
+        compareWithPeers(ballots, tasks);
+        tasks.close();
     }
 
     private void examine(
             Key key,
             StoredRegister stored,
             List<Key> obsoleteKeys,
-            SortedMap<Key, Ballot> ballots) {
+            SortedMap<Key, Ballot> ballots,
+            TaskGroup tasks) {
         Register register = stored.register();
         boolean isTombstone = register.state().isPurgeable();
         boolean isUnfinished = TransactionCleanup.isUnfinished(key, register.state());
@@ -177,7 +194,7 @@ final class Sweep {
                 isTombstone ? stored.remainingRetentionMillis(shard, key) : 0;
         boolean isPurgeable = isTombstone && remainingRetentionMillis == 0;
         if (isPurgeable || isUnfinished) {
-            onUnfinishedKey.accept(key);
+            listener.onUnfinishedKey(key);
         }
         if (remainingRetentionMillis > 0) {
             long pauseMillis =
@@ -188,45 +205,70 @@ final class Sweep {
                     Math.min(nextSweepMillis, shard.environment().wallMillis() + pauseMillis);
         }
         if (isUnfinished && stored.ageMillis(shard) >= TransactionCleanup.ABANDONED_AFTER_MILLIS) {
-            pendingTasks++;
             long _ = shard.budget().spendOnWrite(0);
-            repair.cleanUpTransaction(key, register.state(), this::onTaskDone);
+            repair.cleanUpTransaction(key, register.state(), tasks.add());
         }
         if (register.ballot().equals(Ballot.NONE)) {
             if (stored.isOldEnoughToPurge(shard)) {
                 obsoleteKeys.add(key);
             }
         } else if (isTombstone && !register.voted()) {
-            repair(key, false, null);
+            repair(key, false, null, tasks);
         } else {
             // The peers receive this ballot comparison before they purge the tombstone, because a
             // purge needs an extra round trip. They therefore do not report the key as missing.
             ballots.put(key, register.ballot());
-            if (isPurgeable && stored.isOldEnoughToPurge(shard)) {
-                pendingTasks++;
-                // Every request with an id leaves a stored result. These would pile up if the
-                // budget throttled their purge.
-                if (!stored.holdsRequestResult()) {
-                    long _ = shard.budget().spendOnWrite(0);
-                }
-                repair.purgeTombstone(key, register.ballot(), this::onTaskDone);
+            if (isPurgeable) {
+                purgeIfPossible(key, stored, tasks);
             }
         }
     }
 
-    private void repair(Key key, boolean shouldSalvage, @Nullable NodeId stalePeer) {
-        pendingTasks++;
+    private void purgeIfPossible(Key key, StoredRegister stored, TaskGroup tasks) {
+        Register register = stored.register();
+        long dueMillis =
+                stored.storedMillis()
+                        + StoredRegister.retentionMillis(shard, key, register.state());
+        if (!stored.isOldEnoughToPurge(shard) || !areAllReplicasResponsive()) {
+            listener.onWaitingTombstone(dueMillis);
+            return;
+        }
+        // Every request with an id leaves a stored result. These would pile up if the budget
+        // throttled their purge.
+        if (!stored.holdsRequestResult()) {
+            long _ = shard.budget().spendOnWrite(0);
+        }
+        Runnable onDone = tasks.add();
+        repair.purgeTombstone(
+                key,
+                register.ballot(),
+                isPurged -> {
+                    if (!isPurged) {
+                        listener.onWaitingTombstone(dueMillis);
+                    }
+                    onDone.run();
+                });
+    }
+
+    private boolean areAllReplicasResponsive() {
+        return StrongPlacement.acceptorSet(shard, partition).members().stream()
+                .allMatch(replica -> replica.equals(shard.self()) || shard.isResponsive(replica));
+    }
+
+    private void repair(
+            Key key, boolean shouldSalvage, @Nullable NodeId stalePeer, TaskGroup tasks) {
+        Runnable onDone = tasks.add();
         long _ = shard.budget().spendOnWrite(0);
         Consumer<RegisterRepair.Outcome> onRepairResult =
                 outcome -> {
                     if (stalePeer != null && outcome != RegisterRepair.Outcome.COMPLETE) {
-                        onUnconfirmedPeer.accept(stalePeer);
+                        listener.onUnconfirmedPeer(stalePeer);
                     }
                     if (outcome == RegisterRepair.Outcome.FAILED) {
                         unrepairedKeyCount++;
-                        onUnfinishedKey.accept(key);
+                        listener.onUnfinishedKey(key);
                     }
-                    onTaskDone();
+                    onDone.run();
                 };
         if (shouldSalvage) {
             repair.salvage(key, onRepairResult);
@@ -235,47 +277,57 @@ final class Sweep {
         }
     }
 
-    private void compareWithPeers(SortedMap<Key, Ballot> ballots) {
+    private void compareWithPeers(SortedMap<Key, Ballot> ballots, TaskGroup tasks) {
         for (NodeId peer : StrongPlacement.acceptorSet(shard, partition).members()) {
             if (!ballots.isEmpty() && !peer.equals(shard.self())) {
-                pendingTasks++;
+                Runnable onDone = tasks.add();
+                Consumer<RegisterReply.@Nullable StaleKeys> onReply =
+                        reply -> {
+                            onCompareReply(peer, ballots.keySet(), reply, tasks);
+                            onDone.run();
+                        };
                 new PeerCall(shard, peer, Proposers.CALL_TIMEOUT_NANOS)
                         .onlyIfResponsive()
                         .send(
                                 id ->
                                         new RegisterRequest.Compare(
                                                 id, shard.epoch(), partition, ballots),
-                                reply -> onCompareReply(peer, ballots.keySet(), reply),
-                                _ -> onCompareReply(peer, ballots.keySet(), null));
+                                onReply::accept,
+                                _ -> onReply.accept(null));
             }
         }
     }
 
     private void onCompareReply(
-            NodeId peer, Set<Key> sentKeys, RegisterReply.@Nullable StaleKeys reply) {
+            NodeId peer,
+            Set<Key> sentKeys,
+            RegisterReply.@Nullable StaleKeys reply,
+            TaskGroup tasks) {
         if (reply != null && (reply.keys().isEmpty() || repair.canRepair(peer))) {
-            reply.keys().stream()
-                    .filter(sentKeys::contains)
-                    .forEach(onUnfinishedKey.andThen(key -> repair(key, false, peer)));
+            for (Key key : reply.keys()) {
+                if (sentKeys.contains(key)) {
+                    listener.onUnfinishedKey(key);
+                    repair(key, false, peer, tasks);
+                }
+            }
         } else {
-            sentKeys.forEach(onUnfinishedKey);
-            onUnconfirmedPeer.accept(peer);
+            sentKeys.forEach(listener::onUnfinishedKey);
+            listener.onUnconfirmedPeer(peer);
         }
-        onTaskDone();
     }
 
-    private void remove(List<Key> keys) {
+    private void remove(List<Key> keys, TaskGroup tasks) {
         if (keys.isEmpty()) {
             return;
         }
-        pendingTasks++;
+        Runnable onDone = tasks.add();
         StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
         Consumer<Boolean> onRemoveResult =
                 isRemoved -> {
                     if (!isRemoved) {
-                        keys.forEach(onUnfinishedKey);
+                        keys.forEach(listener::onUnfinishedKey);
                     }
-                    onTaskDone();
+                    onDone.run();
                 };
         shard.engine()
                 .updateRegisters(
@@ -314,12 +366,5 @@ final class Sweep {
         return isEpochCurrent()
                 ? new Result(true, unrepairedKeyCount, nextSweepMillis)
                 : new Result(false, 0, Long.MAX_VALUE);
-    }
-
-    /** Continues with the next page once all tasks of the current page have finished. */
-    private void onTaskDone() {
-        if (--pendingTasks == 0) {
-            scheduleNextPage.accept(shard.budget().spend(0));
-        }
     }
 }

@@ -2,13 +2,13 @@ package coterie.replication.strong;
 
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.JobQueue;
+import coterie.replication.shard.PageWindow;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,14 +46,17 @@ final class SweepScheduler {
     /** Leaves room for unfinished keys, and for the changes during an early sweep. */
     private static final int SWEEPS_PER_CAPACITY = 4;
 
-    /** Sweeps run one at a time, unless they mostly wait for round trips to another region. */
-    private static final int QUEUES_WITH_REGIONS = 4;
-
     private final ShardContext shard;
     private final StrongPartitions partitions;
     private final RegisterRepair repair;
     private final Map<PartitionId, SweepScope> dirtyScopes = new LinkedHashMap<>();
-    private final List<JobQueue<PartitionId, Sweep.@Nullable Result>> queues = new ArrayList<>();
+
+    /** A partition has one sweep at a time. Those of all partitions take turns in the window. */
+    private final Map<PartitionId, JobQueue<PartitionId, Sweep.@Nullable Result>> queues =
+            new TreeMap<>();
+
+    private final PageWindow window;
+    private final WaitingTombstones waitingTombstones;
     private final StaleReplicas staleReplicas;
     private final Set<PartitionId> readySinceStart = new TreeSet<>();
     private final Set<PartitionId> toSalvage = new TreeSet<>();
@@ -77,28 +80,35 @@ final class SweepScheduler {
         this.partitions = partitions;
         this.repair = repair;
         this.staleReplicas = new StaleReplicas(shard, this::sweepForStaleReplica);
-        for (int i = 0; i < QUEUES_WITH_REGIONS; i++) {
-            queues.add(new JobQueue<>(shard.environment(), 1, this::sweep, this::onSweepFinished));
-        }
+        this.window = PageWindow.forRoundTrips(shard);
+        this.waitingTombstones = new WaitingTombstones(shard);
     }
 
     StaleReplicas staleReplicas() {
         return staleReplicas;
     }
 
-    private void enqueue(PartitionId partition) {
-        boolean hasRegions = shard.rings().topology().hasSeveralRegions();
-        queues.get(hasRegions ? Math.floorMod(partitionIds.indexOf(partition), queues.size()) : 0)
-                .add(partition);
+    WaitingTombstones waitingTombstones() {
+        return waitingTombstones;
     }
 
-    private long runningJobs(PartitionId partition) {
-        return queues.stream().filter(queue -> queue.running().contains(partition)).count();
+    private void enqueue(PartitionId partition) {
+        queue(partition).add(partition);
+    }
+
+    private boolean isRunning(PartitionId partition) {
+        return !queue(partition).running().isEmpty();
+    }
+
+    private JobQueue<PartitionId, Sweep.@Nullable Result> queue(PartitionId partition) {
+        return queues.computeIfAbsent(
+                partition,
+                _ -> new JobQueue<>(shard.environment(), 1, this::sweep, this::onSweepFinished));
     }
 
     /** Salvage gets only one sweep, which must leave all replicas the time to reach the epoch. */
     private void sweepForStaleReplica(PartitionId partition) {
-        if (runningJobs(partition) == 0 && !toSalvage.contains(partition)) {
+        if (!isRunning(partition) && !toSalvage.contains(partition)) {
             enqueue(partition);
         }
     }
@@ -115,7 +125,7 @@ final class SweepScheduler {
     /** The member may have missed votes, even for its own proposals if it has crashed. */
     void onMemberReachable(NodeId member) {
         for (PartitionId partition : partitionIds) {
-            if (dirtyScopes.containsKey(partition) || runningJobs(partition) > 0) {
+            if (dirtyScopes.containsKey(partition) || isRunning(partition)) {
                 staleReplicas.add(partition, member);
             }
         }
@@ -211,6 +221,7 @@ final class SweepScheduler {
         long nowMillis = shard.environment().wallMillis();
         nextSweepMillis.forEach((partition, millis) -> {
             if (millis <= nowMillis) {
+                waitingTombstones.add(partition, 0, millis);
                 markDirty(partition);
             }
         });
@@ -220,9 +231,7 @@ final class SweepScheduler {
     /** Reports null if the partition cannot be swept now. */
     private void sweep(PartitionId partition, Consumer<Sweep.@Nullable Result> listener) {
         PartitionState state = partitions.state(partition);
-        // A change of regions can leave a job waiting in another queue.
         if (state != null
-                && runningJobs(partition) == 1
                 && (state.isComplete() || state.role() == ReplicaRole.NONE)
                 && StrongPlacement.isRingSettled(shard)) {
             long[] hashes = scope(partition).hashes();
@@ -235,20 +244,53 @@ final class SweepScheduler {
                     new Sweep(
                             shard,
                             repair,
+                            window,
                             partition,
                             state,
                             isLossAccepted,
-                            key -> track(partition, key),
-                            peer -> staleReplicas.add(partition, peer));
+                            new SweepListener(partition, listener));
+            waitingTombstones.onSweepStarted(partition);
             staleReplicas.onSweepStarted(partition);
             if (hashes == null || isLossAccepted) {
                 nextSweepMillis.remove(partition);
-                sweep.start(listener);
+                sweep.start();
             } else {
-                sweep.start(hashes, keys, listener);
+                sweep.start(hashes, keys);
             }
         } else {
             listener.accept(null);
+        }
+    }
+
+    private final class SweepListener implements Sweep.Listener {
+
+        private final PartitionId partition;
+        private final Consumer<Sweep.@Nullable Result> onResult;
+
+        SweepListener(PartitionId partition, Consumer<Sweep.@Nullable Result> onResult) {
+            this.partition = partition;
+            this.onResult = onResult;
+        }
+
+        @Override
+        public void onUnfinishedKey(Key key) {
+            boolean _ = track(partition, key);
+        }
+
+        @Override
+        public void onUnconfirmedPeer(NodeId peer) {
+            staleReplicas.add(partition, peer);
+        }
+
+        @Override
+        public void onWaitingTombstone(long dueMillis) {
+            waitingTombstones.add(partition, 1, dueMillis);
+        }
+
+        @Override
+        public void onFinished(Sweep.Result result) {
+            waitingTombstones.onSweepEnded(partition, result.isComplete());
+            onResult.accept(result);
         }
     }
 

@@ -2,6 +2,7 @@ package coterie.replication.testkit;
 
 import coterie.replication.Node;
 import coterie.replication.api.Health;
+import coterie.replication.membership.DiskRegistry;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
@@ -51,6 +52,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -75,6 +77,7 @@ public final class ScriptedCluster {
     private final List<Event> events = new ArrayList<>();
     private final SentMessages sentMessages = new SentMessages();
     private final boolean hasAntiEntropy;
+    private final long budgetBytesPerSecond;
     private BiPredicate<NodeId, Message> messageFilter = (_, _) -> true;
     private StorageSettings storage =
             StorageSettings.defaults(1).withReserveBytes(0).withMaxHintBytes(1 << 20);
@@ -94,9 +97,20 @@ public final class ScriptedCluster {
      * @param hasAntiEntropy whether replicas are compared after a start, and every hour
      */
     public ScriptedCluster(Ring ring, ClusterVersion version, boolean hasAntiEntropy) {
+        this(ring, version, hasAntiEntropy, 1L << 40);
+    }
+
+    private ScriptedCluster(
+            Ring ring, ClusterVersion version, boolean hasAntiEntropy, long budgetBytesPerSecond) {
         this.hasAntiEntropy = hasAntiEntropy;
+        this.budgetBytesPerSecond = budgetBytesPerSecond;
         metadata = ClusterMetadata.initial(ring).upgradedTo(version);
         ring.members().forEach(member -> start(member.id().value()));
+    }
+
+    /** A cluster whose background work is throttled as by default. Otherwise it is unlimited. */
+    public static ScriptedCluster withAdaptiveBudget(Ring ring) {
+        return new ScriptedCluster(ring, ClusterVersion.LATEST, false, 0);
     }
 
     /** A ring of equal members, which are named n1, n2 and so on. */
@@ -135,7 +149,7 @@ public final class ScriptedCluster {
                             NodeSettings.DEFAULT.maxRequestsInFlight(),
                             HintSettings.DEFAULT,
                             new RepairSettings(hasAntiEntropy, 3_600_000, TOMBSTONE_MIN_AGE_MILLIS),
-                            1L << 40);
+                            budgetBytesPerSecond);
             node =
                     new Node(
                             self,
@@ -333,6 +347,38 @@ public final class ScriptedCluster {
         return runningNodes.keySet().stream()
                 .map(running.node::healthOf)
                 .anyMatch(Health.STARTING::equals);
+    }
+
+    /**
+     * Records the node's disk id in the metadata, now and whenever it changes. Strong keys need it.
+     *
+     * @param epochRequests receives a task that begins each epoch that the node requests
+     */
+    public void registerDisk(String name, Consumer<Runnable> epochRequests) {
+        DiskRegistry registry =
+                new DiskRegistry() {
+                    @Override
+                    public void onDiskId(long diskId) {
+                        applyMetadata(new Command.SetDisk(id(name), diskId));
+                    }
+
+                    @Override
+                    public void beginEpoch(Consumer<Epoch> listener) {
+                        epochRequests.accept(() -> {
+                            applyMetadata(new Command.BeginEpoch());
+                            listener.accept(membership().epoch());
+                        });
+                    }
+                };
+        node(name).loadDiskId(registry);
+    }
+
+    /** Tells the running nodes the time, as a leader would. Expiry needs it. */
+    public void grantClusterTime() {
+        long millis = time.wallMillis();
+        runningNodes
+                .values()
+                .forEach(running -> running.node.clock().onTimeGranted(millis, millis));
     }
 
     /** Sets all wall clocks ahead at once, as a faulty time server does. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
+import coterie.replication.api.ReclaimKind;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.ScriptedCluster;
@@ -155,7 +156,8 @@ class PurgeRateTest {
                         1L,
                         (long) PurgeScheduler.MAX_BATCHES_IN_FLIGHT
                                 * PurgePass.MAX_BATCH_TOMBSTONES);
-        assertThat(cluster.node(proposer).overdueTombstoneMillis()).isGreaterThan(10_000);
+        assertThat(cluster.node(proposer).overdueMillis(ReclaimKind.TOMBSTONES))
+                .isGreaterThan(10_000);
     }
 
     @Test
@@ -165,7 +167,8 @@ class PurgeRateTest {
         cluster.advanceMillis(120_000);
         assertThat(keysOn("n1")).isEqualTo(1_000);
         assertThat(cluster.engine("n1").statistics().tombstones()).isEqualTo(1_000);
-        assertThat(cluster.node("n1").overdueTombstoneMillis()).isBetween(110_000L, 121_000L);
+        assertThat(cluster.node("n1").overdueMillis(ReclaimKind.TOMBSTONES))
+                .isBetween(110_000L, 121_000L);
 
         cluster.start("n3");
         cluster.advanceMillis(10_000);
@@ -173,6 +176,6 @@ class PurgeRateTest {
         var _ = advanceUntil(() -> NODES.stream().allMatch(node -> keysOn(node) == 0));
         cluster.advanceMillis(10_000);
 
-        assertThat(cluster.node("n1").overdueTombstoneMillis()).isZero();
+        assertThat(cluster.node("n1").overdueMillis(ReclaimKind.TOMBSTONES)).isZero();
     }
 }

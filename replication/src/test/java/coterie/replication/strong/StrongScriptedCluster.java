@@ -8,12 +8,9 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
-import coterie.replication.membership.DiskRegistry;
 import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.testkit.ScriptedCluster;
-import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -52,22 +49,7 @@ final class StrongScriptedCluster {
      */
     static void registerDisk(
             ScriptedCluster cluster, String node, Consumer<Runnable> epochRequests) {
-        DiskRegistry registry =
-                new DiskRegistry() {
-                    @Override
-                    public void onDiskId(long id) {
-                        cluster.applyMetadata(new Command.SetDisk(ScriptedCluster.id(node), id));
-                    }
-
-                    @Override
-                    public void beginEpoch(Consumer<Epoch> listener) {
-                        epochRequests.accept(() -> {
-                            cluster.applyMetadata(new Command.BeginEpoch());
-                            listener.accept(cluster.membership().epoch());
-                        });
-                    }
-                };
-        cluster.node(node).loadDiskId(registry);
+        cluster.registerDisk(node, epochRequests);
     }
 
     /** Starts a cluster whose disks are all registered. */

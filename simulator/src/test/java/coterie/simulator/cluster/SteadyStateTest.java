@@ -3,6 +3,7 @@ package coterie.simulator.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.ReclaimKind;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
@@ -41,9 +42,6 @@ class SteadyStateTest implements Interceptor {
 
     /** Covers the few requests and pages that happen to be in flight at a sample. */
     private static final long MAX_NOISE = 100;
-
-    /** This load is too short to fill it up to its limit. Its oldest promises then move to disk. */
-    private static final String SLOWLY_FILLING = "VolatilePromises.promised";
 
     private SimulatedCluster cluster;
     private ChurningLoad load;
@@ -91,16 +89,16 @@ class SteadyStateTest implements Interceptor {
         List<String> grown = new ArrayList<>();
         after.forEach((name, size) -> {
             long earlier = before.getOrDefault(name, 0L);
-            if (size > earlier * MAX_GROWTH + MAX_NOISE && !name.equals(SLOWLY_FILLING)) {
+            if (size > earlier * MAX_GROWTH + MAX_NOISE) {
                 grown.add(name + ": " + earlier + " -> " + size);
             }
         });
         return grown;
     }
 
-    private long overdueMillis() {
+    private long overdueMillis(ReclaimKind kind) {
         return cluster.processes().stream()
-                .mapToLong(process -> process.node().overdueTombstoneMillis())
+                .mapToLong(process -> process.node().overdueMillis(kind))
                 .max()
                 .orElseThrow();
     }
@@ -115,7 +113,7 @@ class SteadyStateTest implements Interceptor {
         assertThat(grown(steady, run(PERIOD_MINUTES))).isEmpty();
         assertThat(load.failures()).isEmpty();
         assertThat(load.feedEvents()).isPositive();
-        assertThat(overdueMillis()).isLessThan(MINUTE_MILLIS);
+        assertNothingIsOverdue();
         // A feed keeps its tombstones for its retention and the minimum age.
         long retainedMillis =
                 ChurningLoad.PLAIN_TOMBSTONES_PER_ROUND * MIN_AGE_MILLIS
@@ -128,11 +126,20 @@ class SteadyStateTest implements Interceptor {
         Machine absent = cluster.machines().getLast();
         absent.crash();
         var _ = run(PERIOD_MINUTES);
-        assertThat(overdueMillis()).isGreaterThan(MIN_AGE_MILLIS / 2);
+        assertThat(
+                        List.of(
+                                ReclaimKind.TOMBSTONES,
+                                ReclaimKind.FOLDS,
+                                ReclaimKind.STRONG_TOMBSTONES))
+                .allMatch(kind -> overdueMillis(kind) > MIN_AGE_MILLIS / 2);
         absent.start();
         var _ = run(PERIOD_MINUTES);
 
         assertThat(grown(steady, run(PERIOD_MINUTES / 2))).isEmpty();
-        assertThat(overdueMillis()).isLessThan(MINUTE_MILLIS);
+        assertNothingIsOverdue();
+    }
+
+    private void assertNothingIsOverdue() {
+        assertThat(ReclaimKind.values()).allMatch(kind -> overdueMillis(kind) < MINUTE_MILLIS);
     }
 }
