@@ -8,6 +8,7 @@ import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.ArchivedClasses;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.cli.testkit.SmallReserve;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -275,6 +276,7 @@ class DocumentationExamplesTest {
                         "COTERIE_JAVA_OPTS",
                         String.join(" ", ArchivedClasses.QUICK_START_FLAGS)
                                 + " -XX:SharedArchiveFile=node.jsa");
+        shell.environment().putAll(SmallReserve.VARIABLES);
         shell.environment().put("CURL_HOME", dir.toString());
         try {
             Process process = shell.start();

@@ -7,6 +7,9 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.cli.testkit.SmallReserve;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
@@ -94,7 +97,9 @@ class NodeStartupTest {
                         error -> {
                             throw new IllegalStateException(error);
                         });
-        return new LocalCluster(nodes, regions, port, directory, Settings.defaults(), host);
+        Settings settings =
+                SmallReserve.settings(new SettingSources().flag(Setting.PARTITIONS, "8"));
+        return new LocalCluster(nodes, regions, port, directory, settings, host);
     }
 
     @Test

@@ -6,7 +6,6 @@ import coterie.cli.api.ApiClient;
 import coterie.client.Coterie;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
-import coterie.config.Settings;
 import coterie.ring.ClusterId;
 import coterie.ring.await.Await;
 import coterie.server.HostContext;
@@ -42,7 +41,7 @@ public final class EmbeddedCluster implements AutoCloseable {
                         regions,
                         NodeUnderTest.freePorts(nodesPerRegion * regions).getFirst(),
                         directory,
-                        Settings.from(sources.flag(Setting.STORAGE_SHARDS, "2")),
+                        SmallReserve.settings(sources.flag(Setting.STORAGE_SHARDS, "2")),
                         new HostContext(1, "test", fatalErrors::add));
         cluster.start();
     }

@@ -54,6 +54,7 @@ public final class NodeUnderTest implements AutoCloseable {
         try {
             Path stderrFile = Files.createTempFile(directory, "stderr", ".txt");
             ProcessBuilder builder = new ProcessBuilder(command);
+            builder.environment().putAll(SmallReserve.VARIABLES);
             builder.environment().putAll(variables);
             Process process =
                     builder.redirectError(stderrFile.toFile())
