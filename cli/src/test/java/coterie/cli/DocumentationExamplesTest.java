@@ -181,7 +181,7 @@ class DocumentationExamplesTest {
         Files.setPosixFilePermissions(
                 dir.resolve("coterie"), PosixFilePermissions.fromString("rwx------"));
         // The launcher splits its options at spaces, which the archive's original path may contain.
-        Files.createSymbolicLink(dir.resolve("node.jsa"), ArchivedClasses.ARCHIVE);
+        Files.createSymbolicLink(dir.resolve("node.aot"), ArchivedClasses.ARCHIVE);
         Files.createDirectory(dir.resolve("samples"));
         Files.copy(ROOT.resolve(CITIES), dir.resolve(CITIES));
         List<Integer> ports = NodeUnderTest.freePorts(7);
@@ -275,7 +275,7 @@ class DocumentationExamplesTest {
                 .put(
                         "COTERIE_JAVA_OPTS",
                         String.join(" ", ArchivedClasses.QUICK_START_FLAGS)
-                                + " -XX:SharedArchiveFile=node.jsa");
+                                + " -XX:AOTCache=node.aot");
         shell.environment().putAll(SmallReserve.VARIABLES);
         shell.environment().put("CURL_HOME", dir.toString());
         try {

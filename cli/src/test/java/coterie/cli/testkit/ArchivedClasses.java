@@ -20,8 +20,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Creates an AppCDS archive of the classes that a node loads, as the launcher does. The CI tier
- * starts hundreds of processes, and the archive cuts each start-up time by a third. The default
+ * Creates an AOT cache of the classes that nodes and commands load, as the launcher does. The CI
+ * tier starts hundreds of processes, and the cache saves much of their start-up time. The default
  * tier starts too few for it to pay off. Processes also run without it.
  */
 public final class ArchivedClasses {
@@ -29,10 +29,16 @@ public final class ArchivedClasses {
     private static final boolean IS_ENABLED = Boolean.getBoolean("tests.class.archive");
     private static final Path DIRECTORY = Path.of("target", "archived-classes").toAbsolutePath();
 
+    private static final String CLASS_PATH_PROPERTY = "tests.class.path";
+    private static final String ORIGINAL_CLASS_PATH =
+            System.getProperty(CLASS_PATH_PROPERTY, System.getProperty("java.class.path"));
+
+    /** With this option, a child JVM that runs tests finds the same archive. */
+    public static final String SHARING_OPTION =
+            "-D" + CLASS_PATH_PROPERTY + "=" + ORIGINAL_CLASS_PATH;
+
     private static final List<Path> CLASS_PATH_ENTRIES =
-            Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, 0))
-                    .map(Path::of)
-                    .toList();
+            Stream.of(ORIGINAL_CLASS_PATH.split(File.pathSeparator, 0)).map(Path::of).toList();
 
     public static final String CLASS_PATH =
             CLASS_PATH_ENTRIES.stream()
@@ -40,14 +46,20 @@ public final class ArchivedClasses {
                     .collect(Collectors.joining(File.pathSeparator));
 
     /** The archive file. A JVM with a different class path or garbage collector ignores it. */
-    public static final Path ARCHIVE = DIRECTORY.resolve("classes.jsa");
+    public static final Path ARCHIVE = DIRECTORY.resolve("classes.aot");
 
-    /** For a JVM that runs for only seconds. Only Linux has the flag for huge pages. */
+    /**
+     * For a JVM that runs for only seconds. Only Linux has the flag for huge pages. The JVM neither
+     * relocates the cache, nor compiles all methods that the training used.
+     */
     public static final List<String> QUICK_START_FLAGS =
             List.of(
                     "-XX:+UseSerialGC",
                     "-XX:TieredStopAtLevel=1",
                     "-XX:CompileThresholdScaling=4",
+                    "-XX:+UnlockDiagnosticVMOptions",
+                    "-XX:ArchiveRelocationMode=0",
+                    "-XX:-AOTReplayTraining",
                     "-XX:+IgnoreUnrecognizedVMOptions",
                     "-XX:+UseTransparentHugePages");
 
@@ -65,7 +77,7 @@ public final class ArchivedClasses {
 
     /** The command line of a JVM that starts quickly, up to the main class. */
     public static List<String> javaCommand() {
-        return javaCommand(IS_ENABLED ? "-XX:SharedArchiveFile=" + ARCHIVE : "-Xshare:auto");
+        return javaCommand(IS_ENABLED ? "-XX:AOTCache=" + ARCHIVE : "-Xshare:auto");
     }
 
     private static List<String> javaCommand(String archiveFlag) {
@@ -133,14 +145,13 @@ public final class ArchivedClasses {
 
     private static void train() throws IOException {
         Path log = DIRECTORY.resolve("training.log");
-        List<String> command = new ArrayList<>(javaCommand("-XX:ArchiveClassesAtExit=" + ARCHIVE));
-        String port = NodeUnderTest.freePorts(3).getFirst().toString();
-        command.addAll(List.of("coterie.cli.Main", "dev", "--http-port", port));
+        Path data = Files.createTempDirectory(DIRECTORY, "training");
+        List<String> command = new ArrayList<>(javaCommand("-XX:AOTCacheOutput=" + ARCHIVE));
+        command.add(LongTimeouts.JAVA_OPTION);
+        command.addAll(List.of(ArchiveTraining.class.getName(), data.toString()));
         Files.deleteIfExists(ARCHIVE);
-        Path input = Files.writeString(DIRECTORY.resolve("typed.txt"), "status\nquit\n");
         Process training =
                 new ProcessBuilder(command)
-                        .redirectInput(input.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();
@@ -150,6 +161,11 @@ public final class ArchivedClasses {
         if (training.destroyForcibly().onExit().join().exitValue() != 0) {
             Files.deleteIfExists(ARCHIVE);
             System.out.println("Continuing without a class archive; see " + log);
+        }
+        try (Stream<Path> files = Files.walk(data)) {
+            for (Path file : files.toList().reversed()) {
+                Files.delete(file);
+            }
         }
     }
 }

@@ -91,8 +91,7 @@ final class ReleasedTests {
     /** The tests find their files through a system property, and may leave processes behind. */
     private void runInNewJvm(String version, String clients) throws Exception {
         List<String> command = new ArrayList<>(ArchivedClasses.javaCommand());
-        // With this JVM's class path, the nodes share its class archive.
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), "-Xmx1g", "-ea"));
+        command.addAll(List.of(ArchivedClasses.SHARING_OPTION, "-Xmx1g", "-ea"));
         command.add("-Dcoterie.root=" + checkout);
         Stream.of("tests.class.archive", "tests.await.seconds")
                 .filter(name -> System.getProperty(name) != null)
