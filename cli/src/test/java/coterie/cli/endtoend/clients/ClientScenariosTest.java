@@ -56,10 +56,10 @@ class ClientScenariosTest {
     private static final List<String> PYTHONS = runtimes("TEST_PYTHONS", ClientShell.PYTHON);
     private static final List<String> NODE_RUNTIMES = runtimes("TEST_NODE_RUNTIMES", "node");
 
-    private static final String PYTHON_GUIDE = "clients/python/README.md";
-    private static final String TYPESCRIPT_GUIDE = "clients/typescript/README.md";
-    private static final String JAVA_GUIDE = "docs/java-client.md";
-    private static final Pattern CODE_BLOCK = Pattern.compile("(?s)```(.*?)\n(.*?)```");
+    static final String PYTHON_GUIDE = "clients/python/README.md";
+    static final String TYPESCRIPT_GUIDE = "clients/typescript/README.md";
+    static final String JAVA_GUIDE = "docs/java-client.md";
+    static final Pattern CODE_BLOCK = Pattern.compile("(?s)```(.*?)\n(.*?)```");
 
     @TempDir private static Path directory;
 
@@ -103,8 +103,9 @@ class ClientScenariosTest {
             resources.push(java);
             clients.add(new ScenarioClient("java", java::run, variables));
         }
-        startDrivers("python", PYTHONS, "-X utf8 driver.py");
-        startDrivers("asyncio", PYTHONS, "-X utf8 driver.py async");
+        // The clients' own tests run both kinds of I/O on every Python.
+        startDrivers("python", List.of(PYTHONS.getFirst()), "-X utf8 driver.py");
+        startDrivers("asyncio", List.of(PYTHONS.getLast()), "-X utf8 driver.py async");
         startDrivers("typescript", NODE_RUNTIMES, "driver.js");
         clients.forEach(resources::push);
         assertThat(clients).as("the clients that -Dclients selects").isNotEmpty();
@@ -223,7 +224,11 @@ class ClientScenariosTest {
     }
 
     static Stream<Named<List<String>>> scenarios() throws IOException {
-        return Stream.of(Files.readString(ROOT.resolve("clients/scenarios.txt")).split("\n= ", -1))
+        return scenariosOf(ROOT);
+    }
+
+    static Stream<Named<List<String>>> scenariosOf(Path root) throws IOException {
+        return Stream.of(Files.readString(root.resolve("clients/scenarios.txt")).split("\n= ", -1))
                 .skip(1)
                 .map(text -> text.strip().replace(";\n  ", "; ").lines().toList())
                 .filter(lines -> isSelected("scenarios", lines.getFirst()))

@@ -1,5 +1,9 @@
 package coterie.cli.endtoend.clients;
 
+import static coterie.cli.endtoend.clients.ClientScenariosTest.JAVA_GUIDE;
+import static coterie.cli.endtoend.clients.ClientScenariosTest.PYTHON_GUIDE;
+import static coterie.cli.endtoend.clients.ClientScenariosTest.TYPESCRIPT_GUIDE;
+import static coterie.cli.endtoend.clients.ClientScenariosTest.scenariosOf;
 import static java.util.stream.Collectors.joining;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
@@ -54,16 +58,16 @@ public final class ReleasedTestRun implements InvocationInterceptor {
     // Static, because JUnit creates the interceptor.
     private static final Set<Exclusion> exclusions = ConcurrentHashMap.newKeySet();
     private static final Set<Exclusion> matched = ConcurrentHashMap.newKeySet();
-    private static Path today;
+    private static ReleasedSources sources;
     private static Path checkout;
     private static boolean hasOwnClients;
 
     /** Takes today's checkout, the release's version, and {@link #TODAY} or {@link #OWN}. */
     public static void main(String[] arguments) throws IOException {
         checkout = Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
-        today = Path.of(arguments[0]);
+        sources = new ReleasedSources(checkout, Path.of(arguments[0]));
         hasOwnClients = arguments[2].equals(OWN);
-        for (Exclusion exclusion : Exclusion.readAll(today)) {
+        for (Exclusion exclusion : Exclusion.readAll(sources.today())) {
             if (exclusion.appliesTo(arguments[1], arguments[2])
                     && !exclusion.disableInProgram(checkout)) {
                 exclusions.add(exclusion);
@@ -189,16 +193,35 @@ public final class ReleasedTestRun implements InvocationInterceptor {
             String program = (name.endsWith(".py") ? PYTHON_TESTS : TYPESCRIPT_TESTS) + name;
             return hasOwnClients
                     ? Files.readString(checkout.resolve(program)).contains("NODES")
-                    : hasChanged(program);
+                    : sources.hasChanged(program);
         }
         if (hasOwnClients) {
             return !ONLY_WITH_TODAYS_CLIENTS.contains(method);
         }
+        if (testClass.equals("ClientScenariosTest")) {
+            return sources.testHasChanged(JAVA_TESTS + testClass + ".java", method)
+                    || inputHasChanged(method);
+        }
         String directory = NODE_TESTS.contains(testClass) ? JAVA_TESTS : JAVA_UNIT_TESTS;
-        // The other tests of the scenarios' class run further files, such as the guides.
-        return testClass.equals("ClientScenariosTest")
-                || ONLY_WITH_TODAYS_CLIENTS.contains(method)
-                || hasChanged(directory + testClass + ".java");
+        return ONLY_WITH_TODAYS_CLIENTS.contains(method)
+                || sources.hasChanged(directory + testClass + ".java");
+    }
+
+    /** The other tests of the scenarios' class run further files. */
+    private static boolean inputHasChanged(String method) throws IOException {
+        return switch (method) {
+            case "thePythonClientWorksAfterAFork" -> sources.hasChanged(PYTHON_TESTS + "forks.py");
+            case "thePytestFixturesRunACluster" ->
+                    sources.hasChanged(PYTHON_TESTS + "test_fixture.py");
+            case "theGuidesCommandsInstallThePackagesWithTheProjectsVersion" ->
+                    sources.hasChanged(PYTHON_GUIDE, TYPESCRIPT_GUIDE);
+            case "everyExampleOfThePythonGuideRuns" -> sources.hasChanged(PYTHON_GUIDE);
+            case "everyExampleOfTheTypeScriptGuideRuns" -> sources.hasChanged(TYPESCRIPT_GUIDE);
+            case "everyExampleOfTheJavaGuideRunsAsJava17" -> sources.hasChanged(JAVA_GUIDE);
+            case "theExamplesOfErrorHandlingRecognizeEachOutcome" ->
+                    sources.hasChanged("docs/clients.md");
+            default -> true;
+        };
     }
 
     private static boolean scenarioCanDiffer(List<?> steps) throws IOException {
@@ -206,20 +229,14 @@ public final class ReleasedTestRun implements InvocationInterceptor {
         if (hasOwnClients) {
             return !text.startsWith("\nmock ") || text.contains("$NODE");
         }
-        String todays = Files.readString(today.resolve("clients/scenarios.txt")) + "\n";
-        if (!todays.replace(";\n  ", "; ").contains(text + "\n")) {
+        if (scenariosOf(sources.today()).noneMatch(todays -> todays.getPayload().equals(steps))) {
             return true;
         }
         // The slow scenarios with faults repeat steps with which the others test the drivers.
         return !text.contains("\nduring ")
-                && (hasChanged(JAVA_TESTS + "JavaDriver.java")
-                        || hasChanged(PYTHON_TESTS + "driver.py")
-                        || hasChanged(TYPESCRIPT_TESTS + "driver.ts"));
-    }
-
-    private static boolean hasChanged(String file) throws IOException {
-        return !Files.exists(today.resolve(file))
-                || !Files.exists(checkout.resolve(file))
-                || Files.mismatch(today.resolve(file), checkout.resolve(file)) != -1;
+                && sources.hasChanged(
+                        JAVA_TESTS + "JavaDriver.java",
+                        PYTHON_TESTS + "driver.py",
+                        TYPESCRIPT_TESTS + "driver.ts");
     }
 }
