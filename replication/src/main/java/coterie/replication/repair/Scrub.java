@@ -3,6 +3,7 @@ package coterie.replication.repair;
 import coterie.replication.api.Losses;
 import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.CorruptKeys;
+import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -60,6 +61,7 @@ public final class Scrub {
     private byte[] firstRecordKey = new byte[Short.BYTES];
 
     private @Nullable Pass currentPass;
+    private Environment.@Nullable Timer nextPass;
     private volatile Progress progress = new Progress(false, 0, 0, 0);
     private volatile long passes;
     private volatile long finishedAtMillis;
@@ -129,6 +131,9 @@ public final class Scrub {
         }
 
         void begin() {
+            if (nextPass != null) {
+                nextPass.cancel();
+            }
             currentPass = this;
             progress = new Progress(true, 0, 0, progress.untracked());
             if (!shard.engine().hasAllChecksums()) {
@@ -219,13 +224,14 @@ public final class Scrub {
                 addAllTables(ScrubScan.Action.ADD_CHECKSUMS);
                 untilDueNanos = DAY_NANOS;
             }
-            schedule(
-                    untracked > 0 ? MAX_INITIAL_DELAY_NANOS : Math.max(0, untilDueNanos),
-                    () -> new Pass(false).begin());
+            nextPass =
+                    schedule(
+                            untracked > 0 ? MAX_INITIAL_DELAY_NANOS : Math.max(0, untilDueNanos),
+                            () -> new Pass(false).begin());
         }
 
-        private void schedule(long delayNanos, Runnable task) {
-            shard.environment()
+        private Environment.Timer schedule(long delayNanos, Runnable task) {
+            return shard.environment()
                     .schedule(
                             delayNanos,
                             () -> {
