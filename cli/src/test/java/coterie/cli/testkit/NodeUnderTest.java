@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -170,7 +171,16 @@ public final class NodeUnderTest implements AutoCloseable {
                 .count();
     }
 
-    private String jcmd(String command) throws IOException {
+    public Duration cpuTime() {
+        return process.info().totalCpuDuration().orElseThrow();
+    }
+
+    long pid() {
+        return process.pid();
+    }
+
+    String jcmd(String... commands) throws IOException {
+        String command = String.join("\n", commands);
         String program = System.getProperty("java.home") + "/bin/jcmd";
         String timeout = "-J-Dsun.tools.attach.attachTimeout=" + Await.LIMIT_MILLIS;
         Process jcmd = new ProcessBuilder(program, timeout, "" + process.pid(), command).start();

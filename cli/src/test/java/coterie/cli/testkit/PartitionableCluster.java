@@ -41,6 +41,8 @@ public final class PartitionableCluster implements AutoCloseable {
     private final Map<Integer, List<String>> nodeFlags = new TreeMap<>();
     private final Map<Integer, Integer> shardCounts = new TreeMap<>();
     private final Map<Integer, Integer> coreCounts = new TreeMap<>();
+    private List<String> commonJavaOptions = List.of();
+    private boolean areProxiesBypassed;
     private volatile int splitIndex;
     private volatile Duration roundTripToJoiners = Duration.ZERO;
 
@@ -95,6 +97,16 @@ public final class PartitionableCluster implements AutoCloseable {
     public void setSize(int node, int shards, int cores) {
         shardCounts.put(node, shards);
         coreCounts.put(node, cores);
+    }
+
+    /** Sets JVM options for all nodes, which take effect at their next start. */
+    public void setJavaOptions(String... options) {
+        commonJavaOptions = List.of(options);
+    }
+
+    /** Saves CPU time, but the network cannot be partitioned. Call it before the nodes start. */
+    public void bypassProxies() {
+        areProxiesBypassed = true;
     }
 
     private static int nodeIndex(String id) {
@@ -155,9 +167,9 @@ public final class PartitionableCluster implements AutoCloseable {
         running[node] = launch(id(node), node, "--cluster", String.join(",", cluster));
     }
 
-    /** Returns the node's advertised peer address, which is that of its proxy. */
+    /** Returns the node's advertised peer address, which is normally that of its proxy. */
     public String peerAddress(int node) {
-        return "127.0.0.1:" + proxies[node].port();
+        return "127.0.0.1:" + (areProxiesBypassed ? peerPorts.get(node) : proxies[node].port());
     }
 
     /** Starts a node that joins through the contact node, without waiting for the result. */
@@ -188,6 +200,7 @@ public final class PartitionableCluster implements AutoCloseable {
         String classPath = classPaths.get(node);
         List<String> javaOptions =
                 new ArrayList<>(classPath == null ? List.of() : List.of("-cp", classPath));
+        javaOptions.addAll(commonJavaOptions);
         if (coreCounts.containsKey(node)) {
             javaOptions.add("-XX:ActiveProcessorCount=" + coreCounts.get(node));
         }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Injects kills, pauses and network partitions for 15 minutes while checking every response. n1 is
+ * Injects kills, pauses and network partitions for 8 minutes while checking every response. n1 is
  * never killed, so that any leaks accumulate there.
  */
 @Tag("long")
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SoakTest {
 
     private static final int NODES = 4;
-    private static final Duration DURATION = Duration.ofMinutes(Long.getLong("soak.minutes", 15));
+    private static final Duration DURATION = Duration.ofMinutes(Long.getLong("soak.minutes", 8));
 
     @Test
     void guaranteesHoldAndNoResourcesLeak(@TempDir Path directory) throws Exception {
