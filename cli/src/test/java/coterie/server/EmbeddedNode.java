@@ -2,10 +2,10 @@ package coterie.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cli.testkit.SmallReserve;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
-import coterie.config.Settings;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -26,7 +26,7 @@ public final class EmbeddedNode implements AutoCloseable {
     private Supervisor start() throws StartException {
         return Supervisor.start(
                 NodeIdentity.from(sources),
-                Settings.from(sources),
+                SmallReserve.settings(sources),
                 new HostContext(1, "test", fatalErrors::add));
     }
 
