@@ -178,7 +178,6 @@ final class MixedWorkload {
 
     /** Most of the keys and bytes. */
     private static void batches(ApiClient node, String id) {
-        String put = "{'op':'put','bucket':'bulk@','key':'%s/%d','ttl':'1s','base64':'%s'}";
         byte[] value = new byte[VALUE_BYTES];
         RandomGenerator.getDefault().nextBytes(value);
         String text = Base64.getEncoder().encodeToString(value);
@@ -186,7 +185,9 @@ final class MixedWorkload {
                 node,
                 "POST /v1/batch",
                 IntStream.range(0, BATCH_KEYS)
-                        .mapToObj(i -> put.formatted(id, i, text))
+                        .mapToObj(i ->
+                                "{'op':'put','bucket':'bulk@','key':'%s/%s','ttl':'1s','base64':'%s'}"
+                                        .formatted(id, i, text))
                         .collect(joining(",", "{'requests':[", "]}")),
                 "Content-Type",
                 "application/json");

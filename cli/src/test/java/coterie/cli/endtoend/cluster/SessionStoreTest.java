@@ -45,11 +45,11 @@ class SessionStoreTest {
     private static final int CLIENTS = 12;
     private static final int BATCH_SESSIONS = 20;
     private static final int VALUE_BYTES = 1_024;
-    private static final int ROUND_SECONDS = Integer.getInteger("soak.round.seconds", 30);
+    private static final int ROUND_SECONDS = 30;
     private static final int TRIAL_SESSIONS = 5_000;
     private static final double WRITES_PER_SESSION = 1.5;
 
-    /** What docs/sizing.md allows for a tombstone. */
+    /** The least that a tombstone takes; see docs/sizing.md. */
     private static final int TOMBSTONE_BYTES = 340;
 
     @TempDir private Path directory;
