@@ -1,7 +1,7 @@
 package coterie.replication;
 
+import coterie.replication.rollback.RollbackGuard;
 import coterie.replication.shard.PeerListener;
-import coterie.replication.strong.rollback.RollbackGuard;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;

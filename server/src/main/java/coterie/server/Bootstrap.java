@@ -13,7 +13,7 @@ import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.membership.paxos.PaxosLog;
-import coterie.replication.strong.rollback.RunHistory;
+import coterie.replication.rollback.RunHistory;
 import coterie.replication.transport.PeerAuthenticator;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;

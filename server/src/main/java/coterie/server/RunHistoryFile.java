@@ -1,7 +1,7 @@
 package coterie.server;
 
-import coterie.replication.strong.rollback.RollbackInputs;
-import coterie.replication.strong.rollback.RunHistory;
+import coterie.replication.rollback.RollbackInputs;
+import coterie.replication.rollback.RunHistory;
 import coterie.storage.Mailbox;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.lmdb.DurableFile;

@@ -3,8 +3,8 @@ package coterie.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import coterie.replication.strong.rollback.ProcessRun;
-import coterie.replication.strong.rollback.RunHistory;
+import coterie.replication.rollback.ProcessRun;
+import coterie.replication.rollback.RunHistory;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.storage.core.StorageSettings;

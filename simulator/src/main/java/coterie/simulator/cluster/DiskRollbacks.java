@@ -1,6 +1,6 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.strong.rollback.RunHistory;
+import coterie.replication.rollback.RunHistory;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Purge;

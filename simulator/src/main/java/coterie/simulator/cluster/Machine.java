@@ -1,8 +1,8 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.membership.metadata.DirectoryId;
+import coterie.replication.rollback.RunHistory;
 import coterie.replication.strong.StrongShard;
-import coterie.replication.strong.rollback.RunHistory;
 import coterie.replication.testkit.ClockDrift;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

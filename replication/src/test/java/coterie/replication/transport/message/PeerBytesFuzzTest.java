@@ -16,7 +16,7 @@ import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.membership.paxos.DurableStateCodec;
 import coterie.replication.membership.paxos.PaxosLog;
-import coterie.replication.strong.rollback.RunHistory;
+import coterie.replication.rollback.RunHistory;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;

@@ -1,4 +1,4 @@
-package coterie.replication.strong.rollback;
+package coterie.replication.rollback;
 
 /**
  * One run of a node's process, from start to stop, and how far it has progressed.

@@ -1,4 +1,4 @@
-package coterie.replication.strong.rollback;
+package coterie.replication.rollback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package coterie.replication.strong.rollback;
+package coterie.replication.rollback;
 
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;

@@ -1,4 +1,4 @@
-package coterie.replication.strong.rollback;
+package coterie.replication.rollback;
 
 import coterie.ring.NodeId;
 import java.util.List;

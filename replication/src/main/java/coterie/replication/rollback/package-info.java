@@ -3,11 +3,11 @@
  * or virtual machine.
  *
  * <p>The directory itself cannot show this, so the other members store the node's latest run. Start
- * with {@link coterie.replication.strong.rollback.RollbackGuard}, then {@link
- * coterie.replication.strong.rollback.RunHistory}. The package is single-threaded, and runs on the
- * mailbox of a node's first shard.
+ * with {@link coterie.replication.rollback.RollbackGuard}, then {@link
+ * coterie.replication.rollback.RunHistory}. The package is single-threaded, and runs on the mailbox
+ * of a node's first shard.
  */
 @NullMarked
-package coterie.replication.strong.rollback;
+package coterie.replication.rollback;
 
 import org.jspecify.annotations.NullMarked;
