@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -169,6 +170,24 @@ class ModulesTest {
                 .dependOnClassesThat()
                 .resideInAPackage("coterie.http." + to)
                 .check(productionClasses);
+    }
+
+    @Test
+    void dynamoCoreDoesNotDependOnTheFeaturesThatAreBuiltOnIt() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(
+                        replicationPackages("quorum", "repair", "membership", "rollback"))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(replicationPackages("strong", "feed", "scan"))
+                .check(productionClasses);
+    }
+
+    private static String[] replicationPackages(String... names) {
+        return Stream.of(names)
+                .map(name -> "coterie.replication." + name + "..")
+                .toArray(String[]::new);
     }
 
     @Test

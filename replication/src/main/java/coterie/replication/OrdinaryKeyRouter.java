@@ -53,7 +53,7 @@ record OrdinaryKeyRouter(
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
         Shard shard = shards.of(request);
         if (collectionSupport.checkBucket(request.bucket(), listener)) {
-            shard.post(() -> shard.coordinator().list(request, listener));
+            shard.post(() -> shard.scans().list(request, listener));
         }
     }
 
@@ -61,7 +61,7 @@ record OrdinaryKeyRouter(
     public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
         Shard shard = shards.of(request);
         if (collectionSupport.checkSupported(listener)) {
-            shard.post(() -> shard.coordinator().range(request, listener));
+            shard.post(() -> shard.scans().range(request, listener));
         }
     }
 

@@ -22,6 +22,7 @@ import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.repair.hint.HintDelivery;
 import coterie.replication.repair.transfer.Transfers;
 import coterie.replication.report.MemberReportService;
+import coterie.replication.scan.ScanCoordinator;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ExpiryLoop;
 import coterie.replication.shard.ShardContext;
@@ -253,6 +254,10 @@ public final class Shard {
 
     public ShardContext context() {
         return context;
+    }
+
+    ScanCoordinator scans() {
+        return new ScanCoordinator(context, replica);
     }
 
     public Coordinator coordinator() {

@@ -4,6 +4,7 @@
  *
  * <ul>
  *   <li>{@code quorum} coordinates and serves reads and writes of ordinary keys.
+ *   <li>{@code scan} builds listings, range reads and prefix deletes on them.
  *   <li>{@code repair} brings replicas up to date by anti-entropy repair, hinted handoff and
  *       partition transfers.
  *   <li>{@code strong} serves strong keys, and the locks and transactions that build on them.
@@ -13,7 +14,8 @@
  * </ul>
  *
  * <p>{@code api} defines client requests, {@code shard} has the services that all parts share,
- * {@code feed} serves change feeds, and {@code report} collects the members' status.
+ * {@code feed} serves change feeds, {@code rollback} detects an old copy of the data directory, and
+ * {@code report} collects the members' status.
  *
  * <p>Except for the transport, each part is single-threaded, and reaches the outside only through
  * the {@link coterie.replication.shard.Environment} and the storage engine.

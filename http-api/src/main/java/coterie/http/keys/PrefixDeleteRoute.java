@@ -18,7 +18,7 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongKeys;
-import coterie.replication.quorum.PrefixDelete;
+import coterie.replication.scan.PrefixDelete;
 import coterie.ring.Key;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

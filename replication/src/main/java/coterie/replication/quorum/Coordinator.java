@@ -4,13 +4,9 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
-import coterie.replication.api.ListOutcome;
-import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
-import coterie.replication.api.RangeOutcome;
-import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.RequestTrace;
@@ -125,7 +121,8 @@ public final class Coordinator {
         if (quorum == null) {
             listener.accept(
                     invalidQuorum(request.n(), request.r(), bucket.r(), bucket, memberCount));
-        } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
+        } else if (checkLease(shard, quorum, listener)
+                && shard.requestLimiter().admitOrReject(listener)) {
             QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), request.n());
             read(
                     request,
@@ -219,7 +216,8 @@ public final class Coordinator {
      * Fails the request and returns false if it needs a ring lease and this node has none. The
      * lease is checked again before the response.
      */
-    private boolean checkLease(QuorumSpec quorum, Consumer<? super Failure.NoLease> listener) {
+    public static boolean checkLease(
+            ShardContext shard, QuorumSpec quorum, Consumer<? super Failure.NoLease> listener) {
         if (shard.mayServe(quorum.kind())) {
             return true;
         }
@@ -258,7 +256,8 @@ public final class Coordinator {
         if (quorum == null) {
             listener.accept(
                     invalidQuorum(options.n(), options.w(), bucket.w(), bucket, memberCount));
-        } else if (checkLease(quorum, listener) && shard.requestLimiter().admitOrReject(listener)) {
+        } else if (checkLease(shard, quorum, listener)
+                && shard.requestLimiter().admitOrReject(listener)) {
             Consumer<WriteOutcome> trackedListener =
                     shard.requestLimiter().releaseOnCompletion(listener);
             QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), options.n());
@@ -335,7 +334,7 @@ public final class Coordinator {
     private void coordinate(
             NodeId from, WriteRequest.ForwardWrite request, Consumer<PeerReply> onReply) {
         Consumer<Failure> listener = failure -> onReply.accept(toReply(request.id(), failure));
-        if (checkLease(request.quorum(), listener)
+        if (checkLease(shard, request.quorum(), listener)
                 && shard.requestLimiter().admitOrReject(listener)) {
             PutRequest put =
                     new PutRequest(
@@ -427,77 +426,6 @@ public final class Coordinator {
                                             ? read.withLatestWriteMillis()
                                             : outcome);
         };
-    }
-
-    public void list(ListRequest request, Consumer<ListOutcome> listener) {
-        BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
-        Quorum.Kind kind = listingKind(request.kind(), bucket);
-        QuorumRules rules = QuorumRules.of(shard, bucket, kind, request.n());
-        QuorumSpec quorum = QuorumSpec.ofListing(bucket, rules.minR(request), kind);
-        if (shard.requestLimiter().admitOrReject(listener)) {
-            // While n changes, one replica may lack all the keys.
-            boolean isCheap =
-                    readsOneReplica(request.n(), request.r(), bucket)
-                            && bucket.earlierN().isEmpty();
-            new ListOperation<>(
-                            shard,
-                            request,
-                            new OrdinaryKeyListingSource(shard, quorum, isCheap),
-                            list ->
-                                    isCheap
-                                            ? ListingPlan.AnyQuorum.of(quorum, list)
-                                            : AllReplicasPlan.of(request, rules, quorum, list),
-                            shard.requestLimiter()
-                                    .releaseOnCompletion(
-                                            new RegionCoverage(shard).ofListing(listener)))
-                    .start();
-        }
-    }
-
-    public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
-        BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
-        Quorum.Kind kind = listingKind(request.kind(), bucket);
-        QuorumSpec quorum =
-                QuorumSpec.ofListing(bucket, request.r() == null ? bucket.r() : request.r(), kind);
-        quorum =
-                QuorumRules.of(shard, bucket, kind, null)
-                        .forRead(quorum, kind != Quorum.Kind.SLOPPY);
-        OrdinaryKeyRangeSource source =
-                new OrdinaryKeyRangeSource(
-                        shard, replica, bucket, quorum, kind, otherN(request, bucket));
-        if ((!source.needsLease() || checkLease(quorum, listener))
-                && shard.requestLimiter().admitOrReject(listener)) {
-            new RangeOperation(
-                            shard,
-                            request,
-                            source,
-                            shard.requestLimiter()
-                                    .releaseOnCompletion(
-                                            new RegionCoverage(shard).ofRange(listener)))
-                    .start();
-        }
-    }
-
-    /** Whether the client has asked for the cheapest listing or range read, which can miss keys. */
-    private static boolean readsOneReplica(
-            @Nullable Integer n, @Nullable ReplicaCount r, BucketProperties bucket) {
-        return r != null && r.isOne() && (n == null || n == bucket.n());
-    }
-
-    /** See {@link RangeSource#otherN}. The first primary receives the writes of every N. */
-    private static int otherN(RangeRequest request, BucketProperties bucket) {
-        Integer n = request.n();
-        if (readsOneReplica(n, request.r(), bucket)) {
-            return 0;
-        }
-        return n == null || n == bucket.n() ? 1 : n;
-    }
-
-    /** A listing counts only primaries, so with one region the requested kind has no effect. */
-    private Quorum.Kind listingKind(Quorum.@Nullable Kind requested, BucketProperties bucket) {
-        return requested != null && shard.rings().topology().hasSeveralRegions()
-                ? requested
-                : bucket.kind();
     }
 
     private static Failure.InvalidQuorum invalidQuorum(

@@ -1,7 +1,7 @@
 package coterie.replication.quorum;
 
 /** Whether a request has met its quorum, may still meet it, or cannot meet it. */
-enum QuorumProgress {
+public enum QuorumProgress {
     PENDING,
     MET,
     /** Too few replicas can still respond to meet the quorum. */

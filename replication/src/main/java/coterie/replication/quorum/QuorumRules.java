@@ -29,9 +29,10 @@ import org.jspecify.annotations.Nullable;
  * @param changesEnd false before cluster version 0.7, where requiring more could last for ever
  * @param namesN whether the client has chosen the N, and is therefore never failed for another
  */
-record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd, boolean namesN) {
+public record QuorumRules(
+        BucketProperties bucket, int memberCount, boolean changesEnd, boolean namesN) {
 
-    static QuorumRules of(
+    public static QuorumRules of(
             ShardContext shard,
             BucketProperties bucket,
             Quorum.Kind kind,
@@ -44,12 +45,12 @@ record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd,
     }
 
     /** For a read that only returns the key. */
-    QuorumSpec forRead(QuorumSpec read) {
+    public QuorumSpec forRead(QuorumSpec read) {
         return forRead(read, !read.isSloppy());
     }
 
     /** A range read counts only primaries even if it is not strict. */
-    QuorumSpec forRead(QuorumSpec read, boolean isStrict) {
+    public QuorumSpec forRead(QuorumSpec read, boolean isStrict) {
         if (!isAffectedByChange(read)) {
             return read;
         }
@@ -71,7 +72,7 @@ record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd,
     }
 
     /** For a listing that must find the writes that W primaries have stored. */
-    QuorumSpec forOverlappingRead(QuorumSpec read, boolean namesR) {
+    public QuorumSpec forOverlappingRead(QuorumSpec read, boolean namesR) {
         // A fallback knows nothing of the writes that only the primaries have received.
         QuorumSpec joint = forRead(read).with(ExtraQuorum.expected(read.n(), read.count()));
         if (namesR) {
@@ -90,7 +91,7 @@ record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd,
      * For a read that decides what a write replaces. Fallbacks count towards a sloppy W, so a write
      * with a W above a majority need not be on more primaries than one with a majority.
      */
-    QuorumSpec forReplacingRead(QuorumSpec read, boolean namesR) {
+    public QuorumSpec forReplacingRead(QuorumSpec read, boolean namesR) {
         QuorumSpec joint = forOverlappingRead(read, namesR);
         if (namesR || !(read.isSloppy() || bucket.kind() == Quorum.Kind.SLOPPY)) {
             return joint;
@@ -132,7 +133,7 @@ record QuorumRules(BucketProperties bucket, int memberCount, boolean changesEnd,
      * The R without which a listing fails. Only the earlier settings can make an overlapping one
      * partial.
      */
-    ReplicaCount minR(ListRequest request) {
+    public ReplicaCount minR(ListRequest request) {
         if (request.r() != null) {
             return request.r();
         }

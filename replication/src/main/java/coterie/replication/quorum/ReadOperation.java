@@ -34,7 +34,7 @@ import java.util.function.Consumer;
  * also writes back if a joining node has replied. Otherwise stale replicas are repaired after the
  * response.
  */
-final class ReadOperation extends Operation<ReadOutcome>
+public final class ReadOperation extends Operation<ReadOutcome>
         implements PendingCalls.ReplyHandler<PeerReply.ReadReply> {
 
     private final Replica replica;
@@ -59,7 +59,7 @@ final class ReadOperation extends Operation<ReadOutcome>
     /**
      * @param replica the local replica
      */
-    ReadOperation(
+    public ReadOperation(
             ShardContext shard,
             Replica replica,
             GetRequest request,
@@ -83,7 +83,7 @@ final class ReadOperation extends Operation<ReadOutcome>
                         shard::isReachable);
     }
 
-    void start() {
+    public void start() {
         advance();
         if (hasEnded()) {
             return;

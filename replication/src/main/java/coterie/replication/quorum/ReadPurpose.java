@@ -1,7 +1,7 @@
 package coterie.replication.quorum;
 
 /** What the result of a read is for. */
-enum ReadPurpose {
+public enum ReadPurpose {
     /** A client sees it, or a write builds on it. */
     RETURN,
 

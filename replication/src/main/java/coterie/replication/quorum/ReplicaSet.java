@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param primaries exactly N nodes
  * @param fallbacks the nodes that may replace primaries, in order; empty for a strict quorum
  */
-record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks) {
+public record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks) {
 
-    ReplicaSet {
+    public ReplicaSet {
         if (primaries.size() != quorum.n()) {
             throw new IllegalArgumentException(
                     "primary count " + primaries.size() + " differs from the N of " + quorum);
@@ -28,7 +28,7 @@ record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks)
     /**
      * Takes the first N primaries of the list. If the list has fewer, N is reduced to their number.
      */
-    static ReplicaSet of(PreferenceList list, QuorumSpec spec) {
+    public static ReplicaSet of(PreferenceList list, QuorumSpec spec) {
         Quorum quorum = spec.resolve(list.n());
         return new ReplicaSet(
                 quorum,
@@ -36,7 +36,7 @@ record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks)
                 spec.isSloppy() ? list.fallbacks() : List.of());
     }
 
-    static ReplicaSet of(PreferenceList list, ExtraQuorum extra) {
+    public static ReplicaSet of(PreferenceList list, ExtraQuorum extra) {
         Quorum quorum = extra.resolve(list.size());
         return new ReplicaSet(quorum, list.all().subList(0, quorum.n()), List.of());
     }
@@ -45,7 +45,7 @@ record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fallbacks)
      * Whether the responses of the primaries themselves suffice. If all have responded, they need
      * not be verified: a write that one has lost is on another, if it still exists.
      */
-    boolean isCoveredBy(Function<NodeId, @Nullable ReplicaState> states) {
+    public boolean isCoveredBy(Function<NodeId, @Nullable ReplicaState> states) {
         int verified = count(states, ReplicaState.OK);
         return verified >= quorum.required()
                 || verified + count(states, ReplicaState.UNVERIFIED) == quorum.n();

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An {@linkplain ExtraQuorum expected} set has no positions, and no effect on {@link #progress}.
  */
-final class Round {
+public final class Round {
 
     private final List<ReplicaSet> replicaSets;
     private final List<ReplicaSet> expectedSets;
@@ -73,7 +73,7 @@ final class Round {
     /**
      * @param lists the key's preference lists, one for each ring that the request uses
      */
-    static Round of(List<PreferenceList> lists, QuorumSpec quorum) {
+    public static Round of(List<PreferenceList> lists, QuorumSpec quorum) {
         if (lists.size() == 1 && quorum.extras().isEmpty()) {
             return new Round(List.of(ReplicaSet.of(lists.getFirst(), quorum)));
         }
@@ -108,7 +108,7 @@ final class Round {
      *     UNVERIFIED} if the response may lack writes, so that it counts only as a last resort in a
      *     sloppy quorum; otherwise the reason for the failure
      */
-    void setState(Target target, ReplicaState state) {
+    public void setState(Target target, ReplicaState state) {
         int count = 0;
         for (ReplicaReport report : reports) {
             if (!report.replica().node().equals(target.node())) {
@@ -123,12 +123,12 @@ final class Round {
     }
 
     /** Records the state of a node that was already contacted. */
-    void setState(NodeId node, ReplicaState state) {
+    public void setState(NodeId node, ReplicaState state) {
         setState(targetOf(node), state);
     }
 
     /** Returns a copy in which the target's node has this state. */
-    Round withState(Target target, ReplicaState state) {
+    public Round withState(Target target, ReplicaState state) {
         Round copy = new Round(replicaSets, expectedSets);
         copy.recipients = recipients;
         copy.reports = reports.clone();
@@ -137,7 +137,7 @@ final class Round {
     }
 
     /** The responses of the pending nodes may still arrive afterwards. */
-    void markPendingTimedOut() {
+    public void markPendingTimedOut() {
         for (int i = 0; i < reports.length; i++) {
             if (reports[i].state() == ReplicaState.PENDING) {
                 reports[i] = new ReplicaReport(reports[i].replica(), ReplicaState.TIMEOUT);
@@ -150,7 +150,7 @@ final class Round {
      * Returns {@code MET} if every replica set has its quorum, {@code IMPOSSIBLE} if some set can
      * no longer reach it, and otherwise {@code PENDING}.
      */
-    QuorumProgress progress() {
+    public QuorumProgress progress() {
         if (knownProgress == null) {
             knownProgress = computeProgress();
         }
@@ -311,12 +311,12 @@ final class Round {
         return null;
     }
 
-    boolean wasContacted(NodeId node) {
+    public boolean wasContacted(NodeId node) {
         return stateOf(node) != null;
     }
 
     /** The node's own state in whichever role, or null if it was not contacted. */
-    @Nullable ReplicaState stateOf(NodeId node) {
+    public @Nullable ReplicaState stateOf(NodeId node) {
         for (ReplicaReport report : reports) {
             if (report.replica().node().equals(node)) {
                 return report.state();
@@ -352,12 +352,12 @@ final class Round {
     }
 
     /** The quorum of the first replica set, which is the one reported to clients. */
-    Quorum quorum() {
+    public Quorum quorum() {
         return replicaSets.getFirst().quorum();
     }
 
     /** The primaries of all replica sets, starting with those of the first set. */
-    List<NodeId> primaries() {
+    public List<NodeId> primaries() {
         return primaries;
     }
 
@@ -396,7 +396,7 @@ final class Round {
     }
 
     /** Builds the receipt that tells the client which replicas responded. */
-    QuorumReceipt receipt(NodeId coordinator, Epoch epoch) {
+    public QuorumReceipt receipt(NodeId coordinator, Epoch epoch) {
         return new QuorumReceipt(countedTargets(), quorum().required(), coordinator, epoch);
     }
 
@@ -404,7 +404,7 @@ final class Round {
      * Builds the failure for the client, with the counts of the first replica set that lacks its
      * quorum.
      */
-    Failure.QuorumNotMet quorumNotMet(Failure.Outcome outcome) {
+    public Failure.QuorumNotMet quorumNotMet(Failure.Outcome outcome) {
         List<ReplicaReport> primaryReports = new ArrayList<>(primaries.size());
         for (NodeId primary : primaries) {
             ReplicaReport report = bestReportFor(primary);
@@ -454,7 +454,7 @@ final class Round {
     /**
      * Whether an expected set lacks its quorum, for a request that discards unverified responses.
      */
-    boolean lacksVerifiedExpectedQuorum() {
+    public boolean lacksVerifiedExpectedQuorum() {
         return expectedSets.stream()
                 .anyMatch(
                         set -> set.count(this::stateOf, ReplicaState.OK) < set.quorum().required());
@@ -466,7 +466,7 @@ final class Round {
     }
 
     /** The primaries of the {@link #uncoveredSets} that have neither responded nor failed. */
-    List<NodeId> expectedNodes() {
+    public List<NodeId> expectedNodes() {
         List<ReplicaSet> uncovered = uncoveredSets();
         return uncovered.isEmpty()
                 ? List.of()
@@ -480,12 +480,12 @@ final class Round {
     }
 
     /** Whether the request needs a quorum in more than one replica set. */
-    boolean isJointQuorum() {
+    public boolean isJointQuorum() {
         return replicaSets.size() > 1;
     }
 
     /** The largest N of any required replica set. */
-    int maxReplicaCount() {
+    public int maxReplicaCount() {
         int largestN = 0;
         for (ReplicaSet set : replicaSets) {
             largestN = Math.max(largestN, set.quorum().n());

@@ -6,7 +6,7 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.quorum.ListingSource;
+import coterie.replication.scan.ListingSource;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.PartitionState;

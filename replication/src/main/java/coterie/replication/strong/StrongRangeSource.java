@@ -6,7 +6,7 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.quorum.RangeSource;
+import coterie.replication.scan.RangeSource;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.Acceptor;
 import coterie.replication.strong.register.AcceptorReply;

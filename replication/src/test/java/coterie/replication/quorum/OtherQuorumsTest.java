@@ -23,6 +23,7 @@ import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.scan.PrefixDelete;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RepairRequest;

@@ -16,7 +16,7 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.quorum.PrefixDelete;
+import coterie.replication.scan.PrefixDelete;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;

@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import static coterie.storage.version.Tombstone.TOMBSTONE;
 import static java.util.Objects.requireNonNull;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Deletes one page of the keys with a prefix. The caller lists the page, and then deletes its keys
  * at its own pace. Thread-safe.
  *
- * <p>Unlike {@link ReadBeforeWrite}, it deletes only what it has read, so a concurrent write
+ * <p>Unlike {@code ReadBeforeWrite}, it deletes only what it has read, so a concurrent write
  * survives. It writes nothing if the key is absent or the read fails.
  */
 public sealed interface PrefixDelete {

@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.ExtraQuorum;
@@ -9,6 +9,8 @@ import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.quorum.ReadOperation;
+import coterie.replication.quorum.ReadPurpose;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.RangeRow;

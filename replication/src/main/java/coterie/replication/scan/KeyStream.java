@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListRequest;

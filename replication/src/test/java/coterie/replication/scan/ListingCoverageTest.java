@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import static coterie.replication.testkit.ScriptedCluster.id;
 import static org.assertj.core.api.Assertions.assertThat;

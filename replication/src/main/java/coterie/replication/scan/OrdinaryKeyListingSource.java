@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.shard.ShardContext;

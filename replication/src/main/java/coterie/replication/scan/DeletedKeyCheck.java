@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.Coverage;

@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import coterie.replication.transport.message.RangeRow;
 import coterie.ring.NodeId;

@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Coverage;
@@ -7,6 +7,8 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
+import coterie.replication.quorum.QuorumRules;
+import coterie.replication.quorum.ReplicaSet;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
@@ -6,7 +6,8 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.quorum.DeletedKeyCheck.DisputedKey;
+import coterie.replication.quorum.Round;
+import coterie.replication.scan.DeletedKeyCheck.DisputedKey;
 import coterie.replication.shard.CallFailure;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;

@@ -1,8 +1,9 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.quorum.DeletedKeyCheck.DisputedKey;
+import coterie.replication.quorum.Round;
+import coterie.replication.scan.DeletedKeyCheck.DisputedKey;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

@@ -1,4 +1,4 @@
-package coterie.replication.quorum;
+package coterie.replication.scan;
 
 import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
@@ -6,6 +6,8 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.quorum.QuorumProgress;
+import coterie.replication.quorum.Round;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.PendingCalls;
