@@ -208,6 +208,8 @@ class PackagesTest {
                 .contains("Apache-2.0");
         assertThat(unit)
                 .containsEntry("StartLimitIntervalSec", "0")
+                .containsEntry(
+                        "RequiresMountsFor", "/var/lib/" + unit.getProperty("StateDirectory"))
                 .containsEntry("RestartPreventExitStatus", "2 3");
         // Emulates systemd's setup inside the test's root directory.
         shell.run(

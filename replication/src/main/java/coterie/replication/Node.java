@@ -20,6 +20,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
+import coterie.replication.rollback.Refusal;
 import coterie.replication.rollback.RollbackGuard;
 import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.shard.BackgroundBudget;
@@ -85,6 +86,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private volatile View view;
     private volatile Epoch adoptedEpoch;
     private volatile Consumer<NodeId> memberListener = _ -> {};
+    private volatile Consumer<Refusal> refusalListener = _ -> {};
 
     /** The cluster metadata, and the topology that requests derive from it. */
     private record View(ClusterMetadata metadata, Topology topology) {
@@ -516,6 +518,27 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     @Override
     public boolean isRollbackCheckConfirmed() {
         return rollbackGuard == null || rollbackGuard.isVerifiedByPeer();
+    }
+
+    @Override
+    public boolean mayShareRecordsWith(NodeId member) {
+        return rollbackGuard == null
+                || rollbackGuard.mayShareRecordsWith(member)
+                || member.equals(self);
+    }
+
+    /** See {@link RollbackGuard#mayTakeOver}. Runs on the first shard's mailbox. */
+    boolean mayTakeOver() {
+        return rollbackGuard == null || rollbackGuard.mayTakeOver();
+    }
+
+    /** The listener learns, on the first shard, that the data directory must not serve. */
+    public void setRefusalListener(Consumer<Refusal> listener) {
+        refusalListener = listener;
+    }
+
+    void onRefused(Refusal refusal) {
+        refusalListener.accept(refusal);
     }
 
     @Override

@@ -5,6 +5,7 @@ import coterie.replication.membership.StartupProposals;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.DirectoryId;
+import coterie.replication.rollback.Refusal;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.transport.message.Message;
@@ -12,11 +13,13 @@ import coterie.ring.MemberState;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
+import java.time.Instant;
+import java.util.HexFormat;
 
 /**
  * Stops a node that is no longer a member, because it was removed or another data directory has
- * taken its place. It stands between the transport and the node, and learns of the removal from the
- * metadata log, or from a peer that rejects a connection.
+ * taken its place, or whose directory is outdated. It stands between the transport and the node,
+ * and learns of the removal from the metadata log, or from a peer that rejects a connection.
  *
  * <p>One rejection is enough: a peer acts only on committed metadata, and a removal is final. That
  * other peers still accept this node proves nothing, because they may have been removed with it.
@@ -43,6 +46,11 @@ public final class RemovalGuard implements PeerListener {
             storeRemoval();
         }
 
+        /** Like {@link #storeRemoval}, if the directory could bring deleted keys back. */
+        default void storeOutdated() {
+            storeRemoval();
+        }
+
         /** Whether an earlier process has called {@link #storeRemoval}. */
         boolean isRemovalStored();
 
@@ -56,6 +64,9 @@ public final class RemovalGuard implements PeerListener {
 
     /** How long a removed node keeps running, to tell clients why it rejects their requests. */
     public static final long EXIT_DELAY_NANOS = 2_000_000_000L;
+
+    private static final String RECOVERY_ADVICE =
+            "Its files are kept: to recover keys that only it has, use 'coterie export-all --from-data'.";
 
     private final Node node;
     private final ShardDependencies firstShard;
@@ -97,13 +108,13 @@ public final class RemovalGuard implements PeerListener {
             onMembership(metadata.membership());
             checkDirectory(metadata);
         });
+        node.setRefusalListener(this::onRefused);
     }
 
     /** Must be called before the node accepts client requests. */
     public void start() {
         if (isRemovedAtStart) {
-            String reason =
-                    isReplaced(node.metadata()) ? replacementReason(node.self()) : removalReason();
+            String reason = isReplaced(node.metadata()) ? replacementReason() : removalReason();
             host.stopServing(reason);
             firstShard.mailbox().post(() -> exitAfter(exitDelayNanos, false, reason));
         } else {
@@ -134,7 +145,9 @@ public final class RemovalGuard implements PeerListener {
         } else if (!isRegistering && !isStopped && metadata.supports(ClusterVersion.V0_7)) {
             isRegistering = true;
             // The log may still be applying a command.
-            firstShard.mailbox().post(() -> proposals.proposeDirectory(directory));
+            firstShard
+                    .mailbox()
+                    .post(() -> proposals.proposeDirectory(directory, node::mayTakeOver));
         }
     }
 
@@ -143,24 +156,57 @@ public final class RemovalGuard implements PeerListener {
         firstShard.mailbox().post(this::stopAsReplaced);
     }
 
-    /** Never graceful: whatever its metadata says, this directory has nothing to hand over. */
-    private void stopAsReplaced() {
-        ignoresPeers = true;
-        if (!isStopped) {
-            isStopped = true;
-            host.stopServing(replacementReason(node.self()));
-            host.storeReplacement();
-            exitAfter(exitDelayNanos, false, replacementReason(node.self()));
+    private void onRefused(Refusal refusal) {
+        switch (refusal) {
+            case Refusal.Replaced _ -> stopAsReplaced();
+            case Refusal.Outdated(long currentAtMillis, NodeId purger) ->
+                    stopDirectory(
+                            outdatedReason(
+                                    " (it is from %s, and %s may have purged later deletes)"
+                                            .formatted(
+                                                    Instant.ofEpochMilli(currentAtMillis), purger)),
+                            host::storeOutdated);
         }
     }
 
+    private void stopAsReplaced() {
+        stopDirectory(replacementReason(), host::storeReplacement);
+    }
+
+    /** Never graceful: whatever its metadata says, this directory has nothing to hand over. */
+    private void stopDirectory(String reason, Runnable store) {
+        ignoresPeers = true;
+        if (!isStopped) {
+            isStopped = true;
+            host.stopServing(reason);
+            store.run();
+            exitAfter(exitDelayNanos, false, reason);
+        }
+    }
+
+    private String replacementReason() {
+        return replacementReason(node.self(), directory.value());
+    }
+
     /** Tells the operator of a replaced directory what to do. */
-    public static String replacementReason(NodeId member) {
+    public static String replacementReason(NodeId member, long directoryId) {
         return "another data directory has taken the place of this one as "
                 + member
-                + ", so this one can never serve again. Its files are kept: to recover keys that only"
-                + " it has, use 'coterie export-all --from-data'. To use this machine again, move the"
-                + " directory away, and join with a new id";
+                + ". If that was a mistake, such as a start before the disk was mounted, stop the"
+                + " other one, and start this one with --readmit "
+                + HexFormat.of().toHexDigits(directoryId)
+                + ". "
+                + RECOVERY_ADVICE
+                + " To use this machine as another member, move the directory away, and join with a new id";
+    }
+
+    /** Tells the operator of an outdated directory what to do. */
+    public static String outdatedReason(String detail) {
+        return "this data directory is an old copy that could bring deleted keys back"
+                + detail
+                + ". "
+                + RECOVERY_ADVICE
+                + " Move the directory away, and start the node with an empty one and --join";
     }
 
     private String removalReason() {

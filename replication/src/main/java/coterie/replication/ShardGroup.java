@@ -3,12 +3,16 @@ package coterie.replication;
 import coterie.replication.api.Health;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.RingPort;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.repair.hint.HintAges;
+import coterie.replication.rollback.Refusal;
 import coterie.replication.rollback.RollbackPort;
 import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.Event;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.MemberState;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +87,38 @@ final class ShardGroup implements RingPort, RollbackPort {
     @Override
     public boolean isRemoved(NodeId member) {
         return node.metadata().membership().states().get(member) == MemberState.REMOVED;
+    }
+
+    @Override
+    public boolean areAllMembersWitnesses() {
+        return node.metadata().supports(ClusterVersion.V0_2);
+    }
+
+    @Override
+    public long registeredDirectory() {
+        return node.metadata().directories().currentOf(node.self());
+    }
+
+    @Override
+    public long currentAtMillis() {
+        Membership membership = node.metadata().membership();
+        long hintAgeMillis = node.repair().oldestHintMillis();
+        return membership.pendingChange() != null
+                        || membership.pendingDrops().containsKey(node.self())
+                        || hintAgeMillis == HintAges.UNKNOWN
+                ? 0
+                : shards.getFirst().context().environment().wallMillis()
+                        - Math.max(0, hintAgeMillis);
+    }
+
+    @Override
+    public void onSharingAllowed() {
+        shards.forEach(shard -> shard.post(shard.context()::releaseHeldMessages));
+    }
+
+    @Override
+    public void onRefused(Refusal refusal) {
+        node.onRefused(refusal);
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *     not given
  * @param join how it joins a running cluster, or null if it does not
  * @param region the region that the operator has named, or null
+ * @param readmit the id of a replaced data directory that may return, or null
  */
 public record NodeIdentity(
         NodeId id,
@@ -37,7 +39,8 @@ public record NodeIdentity(
         SortedMap<NodeId, HostPort> initialMembers,
         @Nullable Join join,
         String zone,
-        @Nullable String region) {
+        @Nullable String region,
+        @Nullable Long readmit) {
 
     /**
      * The settings for joining a running cluster.
@@ -107,6 +110,7 @@ public record NodeIdentity(
         if (region != null && !Member.isRegionName(region)) {
             values.reject(Setting.REGION, "is not " + Member.REGION_NAME_RULE);
         }
+        Long readmit = readmit(values);
         if (id == null
                 || dataDirectory == null
                 || initialMembers == null
@@ -125,7 +129,8 @@ public record NodeIdentity(
                 initialMembers,
                 join,
                 zone,
-                region);
+                region,
+                readmit);
     }
 
     public NodeIdentity withHttpPort(int port) {
@@ -139,7 +144,21 @@ public record NodeIdentity(
                 initialMembers,
                 join,
                 zone,
-                region);
+                region,
+                readmit);
+    }
+
+    private static @Nullable Long readmit(SettingValues values) {
+        String text = values.sources().text(Setting.READMIT);
+        if (text == null) {
+            return null;
+        }
+        if (!text.strip().matches("\\p{XDigit}{16}")) {
+            values.reject(
+                    Setting.READMIT, "is not the id of a data directory: 16 hexadecimal digits");
+            return null;
+        }
+        return HexFormat.fromHexDigitsToLong(text.strip());
     }
 
     private static @Nullable Join join(SettingValues values) {

@@ -43,6 +43,11 @@ public enum Setting {
             Topic.MEMBERSHIP,
             Range.NODE_ID,
             "the id of the member whose partitions this node takes over when it joins"),
+    READMIT(
+            "readmit",
+            Topic.MEMBERSHIP,
+            Range.describedAs("16 hexadecimal digits"),
+            "the id of this data directory, so that it may return although another has taken its place"),
     REGION(
             "region",
             Topic.MEMBERSHIP,

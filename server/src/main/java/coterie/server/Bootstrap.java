@@ -73,7 +73,7 @@ record Bootstrap(
             LockedDirectory directory,
             PeerAuthenticator authenticator)
             throws StartException {
-        ReplacedDirectory.rejectIfMarked(directory);
+        RefusedDirectory.rejectIfMarked(directory);
         MetadataLogFile.Content storedLog = MetadataLogFile.read(directory.metadataLogFile());
         ClusterId clusterId = directory.cluster();
         NodeIdentity.Join join = identity.join();
@@ -311,9 +311,9 @@ record Bootstrap(
         JoinResponse.Joined joined;
         try {
             joined = JoinClient.join(identity, join, directory, authenticator);
-        } catch (StartException.Replaced replaced) {
+        } catch (StartException.Refused replaced) {
             try {
-                directory.removalFile().write(ReplacedDirectory.marker());
+                directory.removalFile().write(RefusedDirectory.replacedMarker());
             } catch (IOException e) {
                 replaced.addSuppressed(e);
             }

@@ -89,7 +89,7 @@ public final class ClusterRecovery implements AutoCloseable {
             throw unusable(path, e);
         }
         lockedDirectories.add(locked);
-        ReplacedDirectory.rejectIfMarked(locked);
+        RefusedDirectory.rejectIfMarked(locked);
         ClusterId bootstrapId = locked.cluster();
         NodeId node = locked.node();
         MetadataLogFile.Content content = MetadataLogFile.read(locked.metadataLogFile());
@@ -186,7 +186,7 @@ public final class ClusterRecovery implements AutoCloseable {
     /** A replaced directory would become a voter that cannot start. */
     private void rejectIfReplaced(LockedDirectory locked) throws StartException {
         NodeId node = Objects.requireNonNull(locked.node());
-        DirectoryId directory = Objects.requireNonNull(ReplacedDirectory.idOf(locked));
+        DirectoryId directory = Objects.requireNonNull(RefusedDirectory.idOf(locked));
         for (Survivor survivor : survivors()) {
             ClusterMetadata metadata = survivor.log().state();
             if (metadata != null

@@ -2,6 +2,7 @@ package coterie.server;
 
 import coterie.config.FileProblem;
 import coterie.config.NodeIdentity;
+import coterie.replication.RemovalGuard;
 import coterie.replication.membership.JoinCodec;
 import coterie.replication.membership.JoinRequest;
 import coterie.replication.membership.JoinResponse;
@@ -73,7 +74,7 @@ final class JoinClient {
                 new JoinClient(join.contact(), JoinCodec.encode(request), authenticator);
         Vertx vertx = EventLoops.vertx(1);
         try {
-            return client.sendWithRetries(vertx, identity.id());
+            return client.sendWithRetries(vertx, identity.id(), directory.directoryId());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new StartException("cannot join: interrupted", e);
@@ -96,7 +97,7 @@ final class JoinClient {
                 JoinCodec.formats(),
                 ClusterVersion.LATEST.metadataFormat(),
                 identity.region() != null,
-                ReplacedDirectory.idOf(directory));
+                RefusedDirectory.idOf(directory));
     }
 
     private static void requireFreePort(HostPort address, String purpose) throws StartException {
@@ -108,7 +109,7 @@ final class JoinClient {
         }
     }
 
-    private JoinResponse.Joined sendWithRetries(Vertx vertx, NodeId self)
+    private JoinResponse.Joined sendWithRetries(Vertx vertx, NodeId self, long directoryId)
             throws StartException, InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         String lastLogged = "";
@@ -120,7 +121,8 @@ final class JoinClient {
                 }
                 case JoinResponse.Rejected rejected -> {
                     if (rejected.reason() == JoinResponse.Reason.REPLACED_DIRECTORY) {
-                        throw new StartException.Replaced(self);
+                        throw new StartException.Refused(
+                                RemovalGuard.replacementReason(self, directoryId));
                     }
                     problem = memberAddress + " says: " + rejected.detail();
                     if (!rejected.reason().isRetryable() || System.nanoTime() - deadline > 0) {

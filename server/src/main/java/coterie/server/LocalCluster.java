@@ -118,7 +118,8 @@ public final class LocalCluster {
                             listed,
                             listed.isEmpty() ? join : null,
                             Member.DEFAULT_ZONE,
-                            REGIONS.get(i / nodesPerRegion)));
+                            REGIONS.get(i / nodesPerRegion),
+                            null));
         }
         this.network = new LocalNetwork(regions, Collections.emptySortedSet(), Duration.ZERO);
     }

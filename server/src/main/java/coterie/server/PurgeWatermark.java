@@ -10,9 +10,9 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Persists the time of this node's last tombstone purge, so that a backup from before a purged
- * delete is not restored. If the data directory has no such record, a purge is assumed to have just
- * happened. Thread-safe.
+ * Persists the time of this node's last tombstone purge, so that no backup or old directory from
+ * before a purged delete returns. If the data directory has no such record, a purge is assumed to
+ * have just happened. Thread-safe.
  */
 final class PurgeWatermark {
 
@@ -21,6 +21,7 @@ final class PurgeWatermark {
     private final FileStateStore store;
     private final ShardLoop loop;
     private final long minAgeMillis;
+    private final long storedPurgeMillis;
     private long lastPurgeMillis;
     private long purgedUpToMillis;
     private boolean isSaving;
@@ -35,7 +36,9 @@ final class PurgeWatermark {
             ByteBuffer bytes = ByteBuffer.wrap(content.bytes());
             lastPurgeMillis = bytes.getLong();
             purgedUpToMillis = bytes.getLong();
+            storedPurgeMillis = lastPurgeMillis;
         } else {
+            storedPurgeMillis = 0;
             recordPurge();
         }
     }
@@ -46,6 +49,16 @@ final class PurgeWatermark {
         } catch (IOException _) {
             return new DurableFile.Corrupt();
         }
+    }
+
+    /** The time of the last purge before this start, or 0 if the directory had none on record. */
+    long storedPurgeMillis() {
+        return storedPurgeMillis;
+    }
+
+    /** The latest time at which a purged tombstone may have been stored. */
+    synchronized long purgedUpToMillis() {
+        return purgedUpToMillis;
     }
 
     synchronized void recordPurge() {

@@ -107,9 +107,18 @@ final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
 
     @Override
     public void storeReplacement() {
-        // A peer that has not learned of the takeover would still accept this node's hints.
+        disconnectAndStore(RefusedDirectory.replacedMarker());
+    }
+
+    @Override
+    public void storeOutdated() {
+        disconnectAndStore(RefusedDirectory.outdatedMarker());
+    }
+
+    /** A peer that does not know the reason would still accept this node's hints. */
+    private void disconnectAndStore(byte[] marker) {
         var _ = transport.close();
-        removalStore.save(ReplacedDirectory.marker(), () -> {});
+        removalStore.save(marker, () -> {});
     }
 
     @Override

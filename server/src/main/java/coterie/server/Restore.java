@@ -10,6 +10,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MemberDirectories;
+import coterie.replication.rollback.RunHistory;
 import coterie.replication.strong.lock.FencingFloor;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
@@ -286,6 +287,11 @@ public final class Restore {
             }
             locked.metadataLogFile()
                     .write(MetadataLogFile.encode(BackupFile.withoutVotes(metadataLog)));
+            if (isSingleNode) {
+                // The cluster may purge again before the node starts.
+                locked.runHistoryFile()
+                        .write(RunHistory.NONE.withCurrentAt(manifest.takenAtMillis()).encode());
+            }
             locked.writeLabel(bootstrapId, node, manifest.shards(), manifest.release());
         }
     }

@@ -24,10 +24,24 @@ final class RunHistoryFile {
      * @param runId a random id for this run of the process
      * @param mailbox the first shard's mailbox
      */
-    RunHistoryFile(Storage storage, long runId, Mailbox mailbox) throws StartException {
+    RunHistoryFile(
+            Storage storage,
+            long runId,
+            boolean isReadmitted,
+            PurgeWatermark purges,
+            Mailbox mailbox)
+            throws StartException {
         DurableFile file = storage.runHistoryFile();
         this.store = new FileStateStore(file, "the record of member restarts", mailbox);
-        this.rollbackInputs = new RollbackInputs(runId, read(file), storage.fileIdentity(), store);
+        this.rollbackInputs =
+                new RollbackInputs(
+                        runId,
+                        read(file).withEstimatedCurrentAt(purges.storedPurgeMillis()),
+                        storage.fileIdentity(),
+                        store,
+                        storage.directoryId().value(),
+                        isReadmitted,
+                        purges::purgedUpToMillis);
     }
 
     /**

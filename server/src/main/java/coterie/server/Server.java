@@ -91,6 +91,7 @@ public final class Server {
             Settings settings,
             Storage storage,
             Bootstrap bootstrap,
+            boolean isReadmitted,
             HostContext host,
             NodeSecurity security,
             Vertx vertx)
@@ -136,7 +137,12 @@ public final class Server {
                         settings.tombstonesMinAge(),
                         transport.shards().getFirst());
         this.runHistory =
-                new RunHistoryFile(storage, runId, transport.shards().getFirst().mailbox());
+                new RunHistoryFile(
+                        storage,
+                        runId,
+                        isReadmitted,
+                        purgeWatermark,
+                        transport.shards().getFirst().mailbox());
         this.interceptor = host.interceptor();
         List<ShardDependencies> shards = createShardDependencies(registry);
         this.node = createNode(shards);
@@ -257,7 +263,9 @@ public final class Server {
         LockedDirectory directory = LmdbStorage.lock(resolvedIdentity);
         Bootstrap bootstrap;
         Storage storage;
+        boolean isReadmitted;
         try {
+            isReadmitted = RefusedDirectory.readmitIfRequested(resolvedIdentity, directory);
             bootstrap =
                     Bootstrap.of(resolvedIdentity, settings, directory, security.authenticator());
             Timeline.logStart(
@@ -276,7 +284,14 @@ public final class Server {
         try {
             server =
                     new Server(
-                            resolvedIdentity, settings, storage, bootstrap, host, security, vertx);
+                            resolvedIdentity,
+                            settings,
+                            storage,
+                            bootstrap,
+                            isReadmitted,
+                            host,
+                            security,
+                            vertx);
             server.simulate(network);
             server.bind();
             return server;

@@ -1,8 +1,6 @@
 package coterie.server;
 
 import coterie.config.FileProblem;
-import coterie.replication.RemovalGuard;
-import coterie.ring.NodeId;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 
@@ -19,12 +17,12 @@ public sealed class StartException extends Exception {
         super(message, cause);
     }
 
-    /** Another data directory has taken the place of the node's, so no later start can succeed. */
-    public static final class Replaced extends StartException {
+    /** The cluster has refused the node's data directory, so repeating the start is futile. */
+    public static final class Refused extends StartException {
         private static final long serialVersionUID = 1L;
 
-        Replaced(NodeId member) {
-            super(RemovalGuard.replacementReason(member));
+        Refused(String reason) {
+            super(reason);
         }
     }
 

@@ -284,6 +284,8 @@ class SettingsTest {
         assertInvalidIdentity(joinFlags("127.0.0.1"), "--join", "HOST:PORT");
         assertInvalidIdentity(joinFlags("h:1").flag(Setting.PEER, "h:0"), "--peer", "port 0");
         assertInvalidIdentity(joinFlags("h:1").flag(Setting.STANDBY, "maybe"), "--standby", "true");
+        assertInvalidIdentity(
+                joinFlags("h:1").flag(Setting.READMIT, "true"), "--readmit", "16 hex");
         assertInvalidIdentity(joinFlags("h:1").flag(Setting.REPLACE, "N2"), "--replace", "a-z");
         assertInvalidIdentity(
                 joinFlags("h:1").flag(Setting.REPLACE, "n2").flag(Setting.STANDBY, "true"),

@@ -41,7 +41,8 @@ class RunHistoryFileTest {
                         Collections.nCopies(runs, ProcessRun.NONE),
                         new TreeMap<>(),
                         0,
-                        directory.fileIdentity())
+                        directory.fileIdentity(),
+                        0)
                 .encode();
     }
 

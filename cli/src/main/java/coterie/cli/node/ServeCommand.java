@@ -62,7 +62,7 @@ public final class ServeCommand implements Subcommand {
             }
             shutdown.await();
             return 0;
-        } catch (StartException.Replaced e) {
+        } catch (StartException.Refused e) {
             shutdown.setStatus(ExitStatus.REMOVED_FROM_CLUSTER);
             announce(new RemovalNotice(RemovalNotice.Kind.REMOVED, String.valueOf(e.getMessage())));
             return ExitStatus.REMOVED_FROM_CLUSTER.code();

@@ -61,8 +61,12 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
                                 && allSupportClusterIds.getAsBoolean());
     }
 
-    /** Requires cluster version 0.7. Gives up if the directory turns out to be replaced. */
-    public void proposeDirectory(DirectoryId directory) {
+    /**
+     * Requires cluster version 0.7. Gives up if the directory turns out to be replaced.
+     *
+     * @param mayTakeOver whether the directory may displace a registered one yet
+     */
+    public void proposeDirectory(DirectoryId directory, BooleanSupplier mayTakeOver) {
         propose(
                 state ->
                         new Command.SetDirectory(
@@ -76,7 +80,9 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
                                 || state.membership().formerMembers().contains(self),
                 state ->
                         state.supports(ClusterVersion.V0_7)
-                                && state.membership().states().containsKey(self));
+                                && state.membership().states().containsKey(self)
+                                && (state.directories().currentOf(self) == 0
+                                        || mayTakeOver.getAsBoolean()));
     }
 
     private void propose(

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that this node's data directory was restored from a copy. Its {@link Witness} lets the
@@ -27,6 +28,9 @@ import java.util.function.Supplier;
  * <p>Any one member may be the only witness. If the directory's files were copied, the node
  * therefore waits for all members. Otherwise it waits only a few seconds, so that it can restart
  * while another node is down.
+ *
+ * <p>A directory from the past must also pass the {@link ReturnCheck}. It shares no record with a
+ * member before that member has responded.
  *
  * <p>A member learns of the new run only after its reply has been processed, so that a crash in
  * between cannot hide a rollback. The shards keep their incarnations only after every member has
@@ -58,6 +62,9 @@ public final class RollbackGuard implements RollbackWitnesses {
      */
     static final int CHECKPOINT_FANOUT = 3;
 
+    /** How often an idle node records that its directory is still current. */
+    static final long IDLE_SAVE_NANOS = 600_000_000_000L;
+
     /** What the check knows about the data directory. It only moves to later stages. */
     private enum Stage {
         /** The files were copied, so every member must respond. */
@@ -82,6 +89,8 @@ public final class RollbackGuard implements RollbackWitnesses {
     private final long runId;
     private final long fileIdentity;
     private final RunHistory historyAtStart;
+    private final ReturnCheck returnCheck;
+    private final long directoryId;
     private final long startedNanos;
     private final Set<NodeId> disconnectedMembers = new TreeSet<>();
     private final Set<NodeId> respondedMembers = new TreeSet<>();
@@ -94,6 +103,10 @@ public final class RollbackGuard implements RollbackWitnesses {
     private long savedCheckpoint;
     private long checkpointPosition;
     private boolean isRunSaved;
+    private boolean isRefused;
+    private @Nullable Long currentAtSavedNanos;
+    private volatile Set<NodeId> uncheckedMembers;
+    private volatile boolean isQuarantined;
     private volatile long runOrder;
     private volatile List<NodeId> witnesses = List.of();
     private volatile List<NodeId> awaitedMembers = List.of();
@@ -121,11 +134,17 @@ public final class RollbackGuard implements RollbackWitnesses {
         this.runOrder = Math.max(historyAtStart.nextOrder(), environment.wallMillis());
         this.checkpointPosition = port.position();
         this.startedNanos = environment.nanos();
+        this.directoryId = inputs.directoryId();
+        this.returnCheck = new ReturnCheck(historyAtStart, inputs.isReadmitted());
+        this.uncheckedMembers =
+                returnCheck.applies() && port.areAllMembersWitnesses()
+                        ? Set.copyOf(port.otherMembers())
+                        : Set.of();
         this.witness =
                 new Witness(
                         environment,
                         epoch,
-                        inputs.store(),
+                        inputs,
                         historyAtStart,
                         this::beforeSave,
                         this::onSaved);
@@ -158,6 +177,21 @@ public final class RollbackGuard implements RollbackWitnesses {
      */
     public boolean isVerifiedByPeer() {
         return isVerifiedByPeer;
+    }
+
+    /** Whether this node may send requests and replies to the member. Thread-safe. */
+    public boolean mayShareRecordsWith(NodeId member) {
+        // In the opposite order of their updates.
+        return !uncheckedMembers.contains(member) && !isQuarantined;
+    }
+
+    /** Whether the directory may displace another: it is new, or a member has let it pass. */
+    public boolean mayTakeOver() {
+        return !returnCheck.applies() || isConfirmed();
+    }
+
+    private boolean isConfirmed() {
+        return isCheckComplete && isVerifiedByPeer && !isRefused;
     }
 
     /** The members whose replies are still needed to verify a copied directory. Thread-safe. */
@@ -216,6 +250,7 @@ public final class RollbackGuard implements RollbackWitnesses {
      * also have changed.
      */
     public void onMetadataChanged() {
+        refuseIfNeeded();
         takeCheckpoint();
         updateStatus();
     }
@@ -225,8 +260,10 @@ public final class RollbackGuard implements RollbackWitnesses {
         pendingMembers.removeAll(membersStoringThisRun);
         pendingMembers.removeAll(disconnectedMembers);
         pendingMembers.forEach(this::sendWitnessRequest);
+        boolean isUrgent = pendingMembers.stream().anyMatch(uncheckedMembers::contains);
         environment.schedule(
-                RETRY_BACKOFF.maxDelayNanos(attempts), () -> queryPeriodically(attempts + 1));
+                RETRY_BACKOFF.maxDelayNanos(isUrgent ? 0 : attempts),
+                () -> queryPeriodically(attempts + 1));
     }
 
     /**
@@ -236,7 +273,7 @@ public final class RollbackGuard implements RollbackWitnesses {
     private void sendWitnessRequest(NodeId member) {
         if (!respondedMembers.contains(member)) {
             environment.send(member, new WitnessRequest(epoch.get(), 0, 0, 0, 0));
-        } else if (isRunSaved && stage != Stage.RECORDING_LOSS) {
+        } else if (isRunSaved && stage != Stage.RECORDING_LOSS && !isRefused) {
             environment.send(
                     member,
                     new WitnessRequest(
@@ -262,13 +299,26 @@ public final class RollbackGuard implements RollbackWitnesses {
             }
         } else if (respondedMembers.add(from)) {
             runOrder = Math.max(runOrder, witnessedRun.runOrder() + 1);
-            if (!historyAtStart.isConsistentWith(witnessedRun)) {
+            returnCheck.onReply(from, witnessedRun, reply.purgedUpToMillis(), isCheckComplete);
+            refuseIfNeeded();
+            if (!isRefused && !historyAtStart.isConsistentWith(witnessedRun)) {
                 lostRuns.add(witnessedRun);
                 onRollbackDetected();
             }
             sendWitnessRequest(from);
         }
         updateStatus();
+    }
+
+    /** The evidence stays intact for the next start, because no loss is recorded any more. */
+    private void refuseIfNeeded() {
+        long registered = port.registeredDirectory();
+        Refusal refusal = returnCheck.refusal(registered != 0 && registered != directoryId);
+        if (refusal != null && !isRefused) {
+            isRefused = true;
+            isQuarantined = true;
+            port.onRefused(refusal);
+        }
     }
 
     /**
@@ -290,6 +340,9 @@ public final class RollbackGuard implements RollbackWitnesses {
     }
 
     private void updateStatus() {
+        if (isRefused) {
+            return;
+        }
         long waitedNanos = environment.nanos() - startedNanos;
         List<NodeId> others = port.otherMembers();
         List<NodeId> pendingMembers = new ArrayList<>(others);
@@ -317,6 +370,24 @@ public final class RollbackGuard implements RollbackWitnesses {
                                                 && !disconnectedMembers.contains(member))
                                 .toList()
                         : List.of();
+        updateQuarantine(!isCheckComplete && waitedNanos < TIMEOUT_NANOS);
+        // Without this time, the directory would pass for a new one.
+        if (isConfirmed() && !returnCheck.applies() && currentAtSavedNanos == null) {
+            currentAtSavedNanos = environment.nanos();
+            witness.save();
+        }
+    }
+
+    /** One member may know of the rollback, and only another one of the purge. */
+    private void updateQuarantine(boolean awaitsReplies) {
+        boolean wasQuarantined = isQuarantined;
+        isQuarantined = awaitsReplies && returnCheck.isInDoubt();
+        Set<NodeId> unchecked = new TreeSet<>(uncheckedMembers);
+        boolean hasShrunk = unchecked.removeAll(respondedMembers);
+        uncheckedMembers = Set.copyOf(unchecked);
+        if (!isQuarantined && (wasQuarantined || hasShrunk)) {
+            port.onSharingAllowed();
+        }
     }
 
     public void onMessage(NodeId from, WitnessRequest request) {
@@ -331,6 +402,10 @@ public final class RollbackGuard implements RollbackWitnesses {
         environment.schedule(CHECKPOINT_INTERVAL_NANOS, this::checkpointPeriodically);
         if (port.position() > checkpointPosition) {
             takeCheckpoint();
+        } else if (isConfirmed()
+                && (currentAtSavedNanos == null
+                        || environment.nanos() - currentAtSavedNanos >= IDLE_SAVE_NANOS)) {
+            witness.save();
         }
     }
 
@@ -347,6 +422,11 @@ public final class RollbackGuard implements RollbackWitnesses {
         RunHistory history =
                 current.withLocalRun(
                         new ProcessRun(runId, checkpoint, ProcessRun.RUNNING_POSITION, runOrder));
+        if (isConfirmed()) {
+            currentAtSavedNanos = environment.nanos();
+            long currentAtMillis = port.currentAtMillis();
+            history = currentAtMillis > 0 ? history.withCurrentAt(currentAtMillis) : history;
+        }
         return switch (stage) {
             case COPIED, RECORDING_LOSS -> history;
             case PRESUMED_CURRENT -> history.withFileIdentity(fileIdentity);

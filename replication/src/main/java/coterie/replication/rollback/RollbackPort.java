@@ -12,6 +12,24 @@ public interface RollbackPort {
     /** Whether the member is being removed as dead, and so will never respond. */
     boolean isRemoved(NodeId member);
 
+    /** Whether all members respond to a query, which version 0.1.0 does not. */
+    boolean areAllMembersWitnesses();
+
+    /** The id of the directory that the metadata names as this member's, or 0. */
+    long registeredDirectory();
+
+    /**
+     * The wall time up to which a copy of the directory would have every tombstone that concerns
+     * it, or 0 if that is unknown. Hints and records that await a handover get no tombstones.
+     */
+    long currentAtMillis();
+
+    /** Called when {@link RollbackGuard#mayShareRecordsWith} has become true for a member. */
+    void onSharingAllowed();
+
+    /** Called at most once. The node shares no records from then on. */
+    void onRefused(Refusal refusal);
+
     /** The sum of the shards' durable commit numbers. Thread-safe. */
     long position();
 

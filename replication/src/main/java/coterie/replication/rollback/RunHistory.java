@@ -22,12 +22,15 @@ import java.util.TreeMap;
  *     precede a data loss that has already been handled
  * @param fileIdentity the identity of the directory's files when it was last known to be current,
  *     or 0 if unknown
+ * @param currentAtMillis the wall time up to which the directory is known to have every tombstone
+ *     that this node received; 0 for a new directory, or {@link #UNRECORDED}
  */
 public record RunHistory(
         List<ProcessRun> localRuns,
         SortedMap<NodeId, List<ProcessRun>> peerRuns,
         long minCheckedOrder,
-        long fileIdentity) {
+        long fileIdentity,
+        long currentAtMillis) {
 
     /** Older runs are no longer checked. */
     static final int MAX_LOCAL_RUNS = 64;
@@ -37,7 +40,10 @@ public record RunHistory(
 
     /** The history of a new directory. */
     public static final RunHistory NONE =
-            new RunHistory(List.of(), Collections.emptySortedMap(), 0, 0);
+            new RunHistory(List.of(), Collections.emptySortedMap(), 0, 0, 0);
+
+    /** The {@link #currentAtMillis} of a directory that last ran with a release before 0.8.0. */
+    static final long UNRECORDED = -1;
 
     private static final int FORMAT = 2;
 
@@ -57,7 +63,7 @@ public record RunHistory(
                 evictsOldest
                         ? Math.max(minCheckedOrder, localRuns.getFirst().runOrder() + 1)
                         : minCheckedOrder;
-        return new RunHistory(updated, peerRuns, newMinOrder, fileIdentity);
+        return new RunHistory(updated, peerRuns, newMinOrder, fileIdentity, currentAtMillis);
     }
 
     RunHistory withPeerRun(NodeId member, ProcessRun run) {
@@ -65,7 +71,7 @@ public record RunHistory(
         updated.put(
                 member,
                 addOrMerge(updated.getOrDefault(member, List.of()), run, MAX_RUNS_PER_PEER));
-        return new RunHistory(localRuns, updated, minCheckedOrder, fileIdentity);
+        return new RunHistory(localRuns, updated, minCheckedOrder, fileIdentity, currentAtMillis);
     }
 
     /** A known run keeps its index, so that a late message does not make it the latest. */
@@ -92,16 +98,44 @@ public record RunHistory(
                         .toList(),
                 peerRuns,
                 minCheckedOrder,
-                fileIdentity);
+                fileIdentity,
+                currentAtMillis);
     }
 
     /** Returns a copy that no longer claims to contain the writes of runs below this order. */
     RunHistory withMinCheckedOrder(long order) {
-        return new RunHistory(localRuns, peerRuns, Math.max(minCheckedOrder, order), fileIdentity);
+        return new RunHistory(
+                localRuns,
+                peerRuns,
+                Math.max(minCheckedOrder, order),
+                fileIdentity,
+                currentAtMillis);
     }
 
     RunHistory withFileIdentity(long newIdentity) {
-        return new RunHistory(localRuns, peerRuns, minCheckedOrder, newIdentity);
+        return new RunHistory(localRuns, peerRuns, minCheckedOrder, newIdentity, currentAtMillis);
+    }
+
+    public RunHistory withCurrentAt(long millis) {
+        return new RunHistory(localRuns, peerRuns, minCheckedOrder, fileIdentity, millis);
+    }
+
+    /**
+     * Fills in what an older release has not recorded. The directory was current when it last
+     * started or purged, unless it has never met another member.
+     */
+    public RunHistory withEstimatedCurrentAt(long lastPurgeMillis) {
+        if (currentAtMillis != UNRECORDED) {
+            return this;
+        }
+        return withCurrentAt(peerRuns.isEmpty() ? 0 : Math.max(nextOrder(), lastPurgeMillis));
+    }
+
+    /** Whether the run is not one of the directory's own, and began after the first of those. */
+    boolean beganBefore(ProcessRun other) {
+        return !localRuns.isEmpty()
+                && localRuns.getFirst().runOrder() < other.runOrder()
+                && localRuns.stream().noneMatch(run -> run.id() == other.id());
     }
 
     /**
@@ -116,7 +150,7 @@ public record RunHistory(
     RunHistory retainMembers(List<NodeId> members) {
         TreeMap<NodeId, List<ProcessRun>> remaining = new TreeMap<>(peerRuns);
         remaining.keySet().retainAll(members);
-        return new RunHistory(localRuns, remaining, minCheckedOrder, fileIdentity);
+        return new RunHistory(localRuns, remaining, minCheckedOrder, fileIdentity, currentAtMillis);
     }
 
     /** Returns {@link ProcessRun#NONE} if no run of the member is recorded. */
@@ -164,6 +198,7 @@ public record RunHistory(
         out.u64(fileIdentity);
         writePositions(out, localRuns);
         peerRuns.values().forEach(runs -> writePositions(out, runs));
+        out.u64(currentAtMillis);
         return out.toBytes();
     }
 
@@ -199,7 +234,7 @@ public record RunHistory(
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
         if (in.remaining() == 0) {
-            return new RunHistory(localRuns, peerRuns, 0, 0);
+            return new RunHistory(localRuns, peerRuns, 0, 0, UNRECORDED);
         }
         long minCheckedOrder = in.u64();
         long fileIdentity = in.u64();
@@ -207,7 +242,8 @@ public record RunHistory(
         for (Map.Entry<NodeId, List<ProcessRun>> member : peerRuns.entrySet()) {
             member.setValue(readPositions(in, member.getValue()));
         }
-        return new RunHistory(localRuns, peerRuns, minCheckedOrder, fileIdentity);
+        long currentAtMillis = in.remaining() == 0 ? UNRECORDED : in.u64();
+        return new RunHistory(localRuns, peerRuns, minCheckedOrder, fileIdentity, currentAtMillis);
     }
 
     private static List<ProcessRun> readRuns(Input in, long position) throws MalformedException {

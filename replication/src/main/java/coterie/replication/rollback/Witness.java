@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -27,6 +28,7 @@ final class Witness {
     private final Environment environment;
     private final Supplier<Epoch> epoch;
     private final StateStore store;
+    private final LongSupplier purgedUpToMillis;
     private final UnaryOperator<RunHistory> beforeSave;
     private final Runnable afterSave;
     private final Set<NodeId> membersAwaitingReply = new TreeSet<>();
@@ -43,13 +45,14 @@ final class Witness {
     Witness(
             Environment environment,
             Supplier<Epoch> epoch,
-            StateStore store,
+            RollbackInputs inputs,
             RunHistory history,
             UnaryOperator<RunHistory> beforeSave,
             Runnable afterSave) {
         this.environment = environment;
         this.epoch = epoch;
-        this.store = store;
+        this.store = inputs.store();
+        this.purgedUpToMillis = inputs.purgedUpToMillis();
         this.history = history;
         this.beforeSave = beforeSave;
         this.afterSave = afterSave;
@@ -125,7 +128,8 @@ final class Witness {
                         latestRun.id(),
                         latestRun.checkpoint(),
                         latestRun.position(),
-                        latestRun.runOrder()));
+                        latestRun.runOrder(),
+                        purgedUpToMillis.getAsLong()));
     }
 
     void savePositionOf(NodeId member) {

@@ -38,6 +38,11 @@ public interface NodePort {
     boolean isRollbackCheckConfirmed();
 
     /**
+     * False while the member may yet reveal that the data directory is outdated, and once one has.
+     */
+    boolean mayShareRecordsWith(NodeId member);
+
+    /**
      * Fetches the cluster metadata from a member that reportedly has a newer ring. At most one such
      * request is in flight.
      */

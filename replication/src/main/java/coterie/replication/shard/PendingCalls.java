@@ -20,6 +20,7 @@ import java.util.function.LongFunction;
 public final class PendingCalls {
 
     private final Environment environment;
+    private final Quarantine quarantine;
     private final PeerMonitor peers;
     private final Map<Long, PendingCall<?>> callsById = new LinkedHashMap<>();
     private final int shardIndex;
@@ -29,8 +30,10 @@ public final class PendingCalls {
      * @param peers is notified of requests and replies
      * @param shardIndex is embedded in request ids
      */
-    PendingCalls(Environment environment, PeerMonitor peers, int shardIndex) {
+    PendingCalls(
+            Environment environment, Quarantine quarantine, PeerMonitor peers, int shardIndex) {
         this.environment = environment;
+        this.quarantine = quarantine;
         this.peers = peers;
         this.shardIndex = shardIndex;
         // A random start keeps the ids distinct from those used before a restart, whose replies may
@@ -103,7 +106,7 @@ public final class PendingCalls {
         if (request.responseTiming() != PeerRequest.ResponseTiming.DELAYED) {
             peers.onRequestSent(to, now);
         }
-        environment.send(to, request);
+        quarantine.send(to, request);
         return id;
     }
 

@@ -38,6 +38,7 @@ public final class ShardContext {
     private final ReplicaTrust trust;
     private final PeerMonitor peers;
     private final PauseDetector pauses;
+    private final Quarantine quarantine;
     private final PendingCalls pendingCalls;
     private final ActiveOperations activeOperations = new ActiveOperations();
     private final RecordMemoryUsage recordMemory;
@@ -65,7 +66,9 @@ public final class ShardContext {
         this.trust = new ReplicaTrust(node, dependencies.engine(), rings, partitions);
         this.peers = new PeerMonitor(node, this);
         this.pauses = new PauseDetector(dependencies.environment(), dependencies.events());
-        this.pendingCalls = new PendingCalls(dependencies.environment(), peers, shardIndex);
+        this.quarantine = new Quarantine(node, dependencies.environment());
+        this.pendingCalls =
+                new PendingCalls(dependencies.environment(), quarantine, peers, shardIndex);
         this.budget = budget;
         this.clock =
                 new RetentionClock(
@@ -171,7 +174,12 @@ public final class ShardContext {
     }
 
     public void reply(NodeId to, PeerReply reply) {
-        environment().send(to, positionReporter.beforeReplyTo(to, reply, rings().metadata()));
+        quarantine.send(to, positionReporter.beforeReplyTo(to, reply, rings().metadata()));
+    }
+
+    /** See {@link Quarantine#release}. */
+    public void releaseHeldMessages() {
+        quarantine.release();
     }
 
     public void onConnected(NodeId peer) {
@@ -181,6 +189,7 @@ public final class ShardContext {
     /** Fails all pending requests to the peer, after its last connection has closed. */
     public void onDisconnected(NodeId peer) {
         peers.onDisconnected(peer);
+        quarantine.onDisconnected(peer);
         pendingCalls.onDisconnected(peer);
     }
 

@@ -45,6 +45,29 @@ class RollbackGuardTest {
         }
 
         @Override
+        public boolean areAllMembersWitnesses() {
+            return true;
+        }
+
+        @Override
+        public long registeredDirectory() {
+            return 0;
+        }
+
+        @Override
+        public long currentAtMillis() {
+            return time.wallMillis();
+        }
+
+        @Override
+        public void onSharingAllowed() {}
+
+        @Override
+        public void onRefused(Refusal refusal) {
+            throw new AssertionError(refusal);
+        }
+
+        @Override
         public long position() {
             return 0;
         }

@@ -120,7 +120,9 @@ class ReplicaTrustTest {
         ScriptedCluster cluster = new ScriptedCluster(3, 4);
         cluster.advanceMillis(1_000);
         cluster.stop("n1");
-        cluster.setMessageFilter((_, message) -> !(message instanceof RollbackMessage));
+        // Only n2 responds. Before that, n1 would not reply to it at all.
+        cluster.setMessageFilter(
+                (to, message) -> !(message instanceof RollbackMessage && to.value().equals("n3")));
         cluster.start("n1");
         cluster.node("n1")
                 .peerListener()

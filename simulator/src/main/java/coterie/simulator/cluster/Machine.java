@@ -70,6 +70,8 @@ final class Machine {
     private long directoryId = 1;
     private long minCheckedOrderAtWipe = -1;
     private boolean isRollbackCheckPending;
+    private boolean reportsPurges;
+    private long purgedUpToMillis;
 
     /** As a real node does, it scrubs at each start after a salvage, until a pass has ended. */
     private boolean needsScrub;
@@ -175,6 +177,23 @@ final class Machine {
     void reactivate() {
         retired = false;
         start();
+    }
+
+    /**
+     * Makes the machine tell starting peers of its purges. Without that, they accept any copy of
+     * their directories, so {@link DiskRollbacks} restores only harmless ones.
+     */
+    void reportPurges() {
+        reportsPurges = true;
+    }
+
+    void recordPurge() {
+        long minAgeMillis = cluster.scenario().repairConfig().repair().tombstoneMinAgeMillis();
+        purgedUpToMillis = Math.max(purgedUpToMillis, wallMillis() - minAgeMillis);
+    }
+
+    long purgedUpToMillis() {
+        return reportsPurges ? purgedUpToMillis : 0;
     }
 
     DirectoryId directoryId() {

@@ -203,6 +203,9 @@ final class SimulatedCluster {
         eventCounts.merge(event, 1, Integer::sum);
         scheduler.trace(node + " event", event.name());
         observer.onEvent(node, event);
+        if (event == Event.TOMBSTONE_PURGED || event == Event.CONTEXT_PRUNED) {
+            machine(node).recordPurge();
+        }
         violations.require(
                 event != Event.REPLICAS_DIVERGED,
                 Rule.NO_NODE_BREAKS,

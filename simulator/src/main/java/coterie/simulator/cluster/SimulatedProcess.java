@@ -147,7 +147,10 @@ final class SimulatedProcess {
                 random.nextLong(),
                 machine.storedRunHistory(),
                 machine.fileIdentity(),
-                newStateStore(machine.runHistoryDisk(), random, "its run history"));
+                newStateStore(machine.runHistoryDisk(), random, "its run history"),
+                machine.directoryId().value(),
+                false,
+                machine::purgedUpToMillis);
     }
 
     void start() {

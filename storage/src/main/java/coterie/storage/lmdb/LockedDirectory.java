@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
+import java.util.Objects;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -42,7 +43,7 @@ public final class LockedDirectory implements AutoCloseable {
                             + "|fuse\\.(sshfs|rclone|davfs2?|ceph|.*gluster.*|.*s3.*|gcsfuse|juicefs|grpcfuse)");
 
     private final Path path;
-    private final @Nullable DirectoryLabel label;
+    private @Nullable DirectoryLabel label;
     private final FileChannel lockFile;
 
     private LockedDirectory(Path path, @Nullable DirectoryLabel label, FileChannel lockFile) {
@@ -261,6 +262,22 @@ public final class LockedDirectory implements AutoCloseable {
             throw e;
         }
         DurableFile.syncDirectory(directory);
+    }
+
+    /** Gives an assigned directory a new id, with which it may take over. */
+    public void renewId() throws IOException {
+        DirectoryLabel old = Objects.requireNonNull(label);
+        DirectoryLabel renewed =
+                new DirectoryLabel(
+                        old.cluster(),
+                        old.node(),
+                        old.shards(),
+                        new SecureRandom().nextLong(),
+                        old.format(),
+                        old.release(),
+                        true);
+        renewed.write(path);
+        label = renewed;
     }
 
     /** Assigns a restored directory to a node. */

@@ -326,6 +326,74 @@ class IdentityProcessesTest {
         assertDamageIsReported();
     }
 
+    @Test
+    void startOnAnUnmountedVolumeIsUndoneWithTheFlagThatTheRefusalNames() throws IOException {
+        String members = "--cluster=" + clusterOption(0, 1, 2);
+        String contact = "--join=127.0.0.1:" + peerPorts.get(0);
+        NodeUnderTest real = launch("volume", "n3", 2, members);
+        awaitReady(launch("one", "n1", 0, members), launch("two", "n2", 1, members), real);
+        PartitionableCluster.await("n3 has registered", () -> hasRegistered("volume"));
+        String key = writeSingleCopiesToN3().getFirst();
+        stop(real);
+        NodeUnderTest empty = launch("mount-point", "n3", 2, contact);
+        awaitReady(empty);
+        PartitionableCluster.await("it has taken over", () -> hasRegistered("mount-point"));
+        stop(empty);
+
+        NodeUnderTest refused = launch("volume", "n3", 2, contact);
+        assertReplaced(refused);
+        String flag = refused.stderr().replaceAll("(?s).*(--readmit) (\\w+).*", "$1=$2");
+        NodeUnderTest stillUnmounted = launch("empty", "n3", 2, contact, flag);
+        assertThat(stillUnmounted.exitStatus()).isEqualTo(1);
+        assertThat(stillUnmounted.stderr()).contains("check that its disk is mounted");
+        NodeUnderTest readmitted = launch("volume", "n3", 2, contact, flag);
+        awaitReady(readmitted);
+
+        run("status", "--wait-safe", "2m").assertSuccess();
+        assertThat(get(0, "/v1/kv/b/" + key + "?replica=n3")).contains("old");
+        PartitionableCluster.await("it has registered again", () -> hasRegistered("volume"));
+        stop(readmitted);
+        assertReplaced(launch("mount-point", "n3", 2, contact));
+        String label = Files.readString(directory.resolve("volume/coterie.folder"));
+        awaitReady(launch("volume", "n3", 2, contact, flag));
+        assertThat(directory.resolve("volume/coterie.folder")).hasContent(label);
+    }
+
+    @Test
+    void copyFromBeforeAPurgeExitsAndKeepsItsFiles() {
+        String[] options = {
+            "--cluster=" + clusterOption(0, 1),
+            "--partitions=8",
+            "--tombstones.min-age=1s",
+            "--anti-entropy.interval=1s"
+        };
+        NodeUnderTest n2 = launch("two", "n2", 1, options);
+        awaitReady(launch("one", "n1", 0, options), n2);
+        assertThat(put(0, "k", "deleted", Map.of("Coterie-W", "all")).status()).isEqualTo(204);
+        stop(n2);
+        copy("two", "copy");
+        n2 = launch("two", "n2", 1, options);
+        awaitReady(n2);
+        run("delete", "b", "k").assertSuccess();
+        PartitionableCluster.await(
+                "both have purged the tombstone",
+                () ->
+                        Stream.of(0, 1)
+                                .allMatch(node ->
+                                        get(node, "/metrics")
+                                                .contains("\ncoterie_storage_keys 0")));
+        stop(n2);
+
+        for (int start = 0; start < 2; start++) {
+            NodeUnderTest copy = launch("copy", "n2", 1, options);
+            assertThat(copy.exitStatus()).isEqualTo(3);
+            assertThat(copy.stderr()).contains("could bring deleted keys back", "--join");
+        }
+
+        assertThat(client(0).get("/v1/kv/b/k?replica=n1").status()).isEqualTo(404);
+        assertThat(directory.resolve("copy/shard-0")).isNotEmptyDirectory();
+    }
+
     /** On an overloaded machine, a node stops waiting for that before it is ready. */
     private boolean hasRegistered(String data) {
         try {

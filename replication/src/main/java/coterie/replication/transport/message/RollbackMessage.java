@@ -45,9 +45,22 @@ public sealed interface RollbackMessage extends NodeMessage {
      * @param checkpoint the run's progress counter
      * @param position as in {@link PositionReport}
      * @param runOrder as in {@link PositionReport}, or 0 if unknown
+     * @param purgedUpToMillis the latest wall time at which a tombstone that the responder has
+     *     purged may have been stored, or 0 if it does not say
      */
-    record WitnessReply(Epoch epoch, long runId, long checkpoint, long position, long runOrder)
+    record WitnessReply(
+            Epoch epoch,
+            long runId,
+            long checkpoint,
+            long position,
+            long runOrder,
+            long purgedUpToMillis)
             implements RollbackMessage {
+
+        public WitnessReply(
+                Epoch epoch, long runId, long checkpoint, long position, long runOrder) {
+            this(epoch, runId, checkpoint, position, runOrder, 0);
+        }
 
         /**
          * The position in a response of version 0.2.0, which does not know {@link PositionReport}.
@@ -60,6 +73,7 @@ public sealed interface RollbackMessage extends NodeMessage {
             out.u64(checkpoint);
             out.u64(position);
             out.u64(runOrder);
+            out.u64(purgedUpToMillis);
         }
 
         static WitnessReply decode(Epoch epoch, Input in) throws MalformedException {
@@ -67,7 +81,13 @@ public sealed interface RollbackMessage extends NodeMessage {
             long checkpoint = in.u64();
             return in.remaining() == 0
                     ? new WitnessReply(epoch, runId, checkpoint, POSITION_NOT_SUPPORTED, 0)
-                    : new WitnessReply(epoch, runId, checkpoint, in.u64(), in.u64());
+                    : new WitnessReply(
+                            epoch,
+                            runId,
+                            checkpoint,
+                            in.u64(),
+                            in.u64(),
+                            in.remaining() == 0 ? 0 : in.u64());
         }
     }
 

@@ -113,10 +113,12 @@ class MessageCodecTest {
                 MessageExamples.ALL,
                 message -> {
                     byte[] bytes = encode(message);
-                    boolean hasOptionalFields =
-                            message instanceof WitnessRequest || message instanceof WitnessReply;
+                    int fieldsSinceSecondRelease =
+                            message instanceof WitnessRequest
+                                    ? 2
+                                    : message instanceof WitnessReply ? 3 : 0;
                     for (int length = 0; length < bytes.length; length++) {
-                        if (hasOptionalFields && length == bytes.length - 2 * Long.BYTES) {
+                        if (length == bytes.length - fieldsSinceSecondRelease * Long.BYTES) {
                             continue; // this prefix is a complete message of version 0.2.0
                         }
                         byte[] truncated = Arrays.copyOf(bytes, length);
@@ -125,6 +127,7 @@ class MessageCodecTest {
                                     case PeerReply.ForwardReply(_, _, WriteOutcome.Written _) ->
                                             length >= bytes.length - 2;
                                     case WriteRequest.ForwardWrite _ -> length == bytes.length - 3;
+                                    case WitnessReply _ -> length == bytes.length - Long.BYTES;
                                     case RepairRequest.IsWhole _ -> length == bytes.length - 1;
                                     case PeerRequest.AcceptLoss _ -> length == bytes.length - 2;
                                     default -> false;

@@ -113,7 +113,12 @@ final class MessageExamples {
                                     random.nextLong());
             case 7 ->
                     new WitnessReply(
-                            epoch, id, random.nextLong(), random.nextLong(), random.nextLong());
+                            epoch,
+                            id,
+                            random.nextLong(),
+                            random.nextLong(),
+                            random.nextLong(),
+                            random.nextLong());
             case 6 ->
                     new RingReport(
                             id, transfers(epoch, TransferStatus.MAX_LISTED_TRANSFERS, random));

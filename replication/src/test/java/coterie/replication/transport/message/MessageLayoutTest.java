@@ -402,7 +402,9 @@ class MessageLayoutTest {
         String progress = "0000000000000008" + "0000000000000009";
         assertLayout(
                 new WitnessRequest(EPOCH, 0xAB, 7, 8, 9), "a3" + header + checkpoint + progress);
-        assertLayout(new WitnessReply(EPOCH, 0xAB, 7, 8, 9), "a4" + header + checkpoint + progress);
+        assertLayout(
+                new WitnessReply(EPOCH, 0xAB, 7, 8, 9, 10),
+                "a4" + header + checkpoint + progress + "000000000000000a");
         assertLayout(new PositionReport(EPOCH, 0xAB, 8, 9), "a5" + header + progress);
         assertLayout(
                 new PeerReply.Stored(ID, EPOCH, new PositionReport(EPOCH, 0xAB, 8, 9)),
@@ -410,6 +412,8 @@ class MessageLayoutTest {
 
         assertThat(decoded("a3" + header + checkpoint))
                 .isEqualTo(new WitnessRequest(EPOCH, 0xAB, 7, 0, 0));
+        assertThat(decoded("a4" + header + checkpoint + progress))
+                .isEqualTo(new WitnessReply(EPOCH, 0xAB, 7, 8, 9, 0));
         assertThat(decoded("a4" + header + checkpoint))
                 .isEqualTo(
                         new WitnessReply(EPOCH, 0xAB, 7, WitnessReply.POSITION_NOT_SUPPORTED, 0));

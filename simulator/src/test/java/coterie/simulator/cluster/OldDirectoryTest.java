@@ -1,0 +1,305 @@
+package coterie.simulator.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.WriteOptions;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.shard.Event;
+import coterie.replication.shard.HintSettings;
+import coterie.replication.shard.RepairSettings;
+import coterie.replication.testkit.VersionPlan;
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.RollbackMessage.WitnessReply;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.testkit.SimulatedDisk;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A data directory from the past serves if it can, and otherwise spreads nothing and exits. */
+class OldDirectoryTest implements Interceptor {
+
+    private static final long MIN_AGE_MILLIS = 30_000;
+
+    /** About as long as tombstones wait for their purge. */
+    private static final long PURGE_MILLIS = 6 * MIN_AGE_MILLIS;
+
+    private static final int KEYS = 12;
+    private static final Value VALUE = NamedValues.create("value", 0);
+
+    private interface Filter {
+        boolean drops(NodeId from, NodeId to, Message message);
+    }
+
+    private SimulatedCluster cluster;
+    private Machine machine;
+    private Filter filter = (_, _, _) -> false;
+
+    @Override
+    public boolean isCheckedByTest(Key key) {
+        return true;
+    }
+
+    @Override
+    public @Nullable Message alterOutgoing(NodeId from, NodeId to, Message message) {
+        return filter.drops(from, to, message) ? null : message;
+    }
+
+    private void start(long seed, int nodes) {
+        RepairSettings repair = new RepairSettings(true, 10_000, MIN_AGE_MILLIS);
+        Scenario scenario =
+                SickNodeCheck.scenario(seed, nodes, LatencyModel.VARIED, PlantedFault.NONE)
+                        .with(MembershipChurn.fixedRing(VersionPlan.LATEST))
+                        .with(new Scenario.RepairConfig(HintSettings.DEFAULT, 1 << 30, repair, 0));
+        cluster = SickNodeCheck.startCluster(scenario, new SplittableRandom(seed), this);
+        cluster.machines().forEach(Machine::reportPurges);
+        machine = cluster.machines().getLast();
+    }
+
+    private void advance(long millis) {
+        cluster.scheduler().time().advanceMillis(millis);
+        assertThat(cluster.violations().toList()).isEmpty();
+    }
+
+    private int count(Event event) {
+        return cluster.eventCounts().getOrDefault(event, 0);
+    }
+
+    private static List<Key> keys(String bucket) {
+        return IntStream.range(0, KEYS)
+                .mapToObj(i -> Key.of(bucket, ("k" + i).getBytes(UTF_8)))
+                .toList();
+    }
+
+    private void write(String bucket, Value value) {
+        List<WriteOutcome> outcomes = new ArrayList<>();
+        WriteOptions overwrite = WriteOptions.DEFAULT.withOverwrite(true);
+        for (Key key : keys(bucket)) {
+            KeyWrite store = new KeyWrite.Store(value);
+            cluster.processes()
+                    .getFirst()
+                    .node()
+                    .ordinaryKeys()
+                    .put(
+                            new PutRequest(
+                                    key,
+                                    store,
+                                    null,
+                                    null,
+                                    overwrite,
+                                    SteadyLoad.TIMEOUT_NANOS,
+                                    null),
+                            outcomes::add);
+        }
+        advance(2_000);
+        assertThat(outcomes).hasSize(KEYS).allMatch(WriteOutcome.Written.class::isInstance);
+    }
+
+    /** Returns the action that rolls the machine back to this moment, and starts it. */
+    private Runnable snapshot() {
+        List<SimulatedDisk> disks = machine.disks().copyAll();
+        byte[] history = machine.runHistoryDisk().read();
+        StateDisk log = new StateDisk(Objects.requireNonNull(machine.metadataLogDisk()).read());
+        return () -> {
+            machine.crash();
+            machine.restore(disks, history);
+            machine.setMetadataLogDisk(log);
+            cluster.metadataChecker().resetProgress(machine.id());
+            machine.start();
+        };
+    }
+
+    /** Reads through every node, the starting one too, so that read repair has its chance. */
+    private void readFor(String bucket, long millis) {
+        for (long elapsed = 0; elapsed < millis; elapsed += 500) {
+            for (SimulatedProcess process : cluster.processes()) {
+                for (Key key : keys(bucket)) {
+                    process.node()
+                            .ordinaryKeys()
+                            .get(
+                                    new GetRequest(
+                                            key, null, null, null, null, SteadyLoad.TIMEOUT_NANOS),
+                                    _ -> {});
+                }
+            }
+            advance(500);
+        }
+    }
+
+    private long valuesInService(String bucket) {
+        return cluster.machines().stream()
+                .filter(other -> !other.isRetired())
+                .flatMap(other -> keys(bucket).stream().map(other::durableRecord))
+                .filter(lookup -> !lookup.siblings().isAbsent())
+                .count();
+    }
+
+    private Runnable snapshotBeforeAPurge() {
+        write("deleted", VALUE);
+        Runnable rollBack = snapshot();
+        write("deleted", Tombstone.TOMBSTONE);
+        for (int round = 0; count(Event.TOMBSTONE_PURGED) < 3 * KEYS; round++) {
+            assertThat(round).isLessThan(20);
+            advance(MIN_AGE_MILLIS);
+        }
+        return rollBack;
+    }
+
+    @Test
+    void snapshotFromBeforeAPurgeSpreadsNothingAlthoughTheRepliesAreSlow() {
+        start(1, 4);
+        Runnable rollBack = snapshotBeforeAPurge();
+        filter = (_, _, message) -> message instanceof WitnessReply;
+
+        rollBack.run();
+        readFor("deleted", 8_000);
+        filter = (_, _, _) -> false;
+        advance(5_000);
+
+        assertThat(machine.isRetired()).isTrue();
+        assertThat(valuesInService("deleted")).isZero();
+    }
+
+    @Test
+    void snapshotWithAnOldHintIsAsOldAsTheHint() {
+        start(1, 3);
+        Machine absent = cluster.machines().get(1);
+        absent.crash();
+        machine = cluster.machines().getFirst();
+        write("deleted", VALUE);
+        advance(PURGE_MILLIS);
+        write("other", VALUE);
+        advance(10_000);
+
+        assertThat(machine.storedRunHistory().currentAtMillis())
+                .isLessThan(machine.wallMillis() - PURGE_MILLIS);
+    }
+
+    @Test
+    void recentSnapshotServesAlthoughPurgingGoesOn() {
+        start(1, 4);
+        write("deleted", VALUE);
+        write("deleted", Tombstone.TOMBSTONE);
+        Runnable rollBack = snapshot();
+        // Stops in the middle of the purges, with a snapshot from shortly before.
+        while (count(Event.TOMBSTONE_PURGED) == 0) {
+            rollBack = snapshot();
+            write("other", VALUE);
+            advance(10_000);
+        }
+
+        rollBack.run();
+        advance(PURGE_MILLIS);
+
+        assertThat(count(Event.DATA_DIRECTORY_ROLLED_BACK)).isOne();
+        assertThat(machine.isRetired()).isFalse();
+        assertThat(valuesInService("deleted")).isZero();
+    }
+
+    @Test
+    void oldSnapshotServesIfNothingWasPurged() {
+        start(1, 4);
+        Runnable rollBack = snapshot();
+        write("kept", VALUE);
+        advance(PURGE_MILLIS);
+
+        rollBack.run();
+        advance(30_000);
+
+        assertThat(machine.isRetired()).isFalse();
+        assertThat(valuesInService("kept")).isEqualTo(3 * KEYS);
+    }
+
+    @Test
+    void directoryThatWasNeverRecordedDoesNotDisplaceItsSuccessor() {
+        start(1, 4);
+        filter =
+                (from, _, message) ->
+                        from.equals(machine.id()) && message instanceof ConsensusMessage;
+        replaceDisk();
+        assertThat(registeredDirectory()).isNotEqualTo(machine.directoryId().value());
+        filter = (_, _, _) -> false;
+        replaceDisk();
+
+        machine.startPredecessor();
+        advance(15_000);
+
+        assertThat(registeredDirectory()).isEqualTo(machine.directoryId().value());
+        assertThat(Objects.requireNonNull(machine.predecessor()).isRetired()).isTrue();
+        int rollbacks = count(Event.DATA_DIRECTORY_ROLLED_BACK);
+        machine.start();
+        advance(15_000);
+        assertThat(machine.isRetired()).isFalse();
+        assertThat(count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(rollbacks);
+    }
+
+    private void replaceDisk() {
+        machine.crash();
+        advance(2_000);
+        machine.wipe(IntStream.range(0, machine.shardCount()).boxed().toList());
+        machine.start();
+        advance(15_000);
+    }
+
+    private long registeredDirectory() {
+        return cluster.metadataChecker().latestMetadata().directories().currentOf(machine.id());
+    }
+
+    static LongStream seeds() {
+        return LongStream.rangeClosed(1, Long.getLong("old.directories", 12));
+    }
+
+    /**
+     * A snapshot, a delete, an outage and a rollback at random times, in clusters of three to six.
+     */
+    @Tag("ci")
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void noDeletedKeyReturns(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        start(seed, random.nextInt(3, 7));
+        Machine other = cluster.machines().get(1);
+        boolean hasOutage = random.nextBoolean();
+        if (hasOutage) {
+            other.crash();
+            advance(3_000);
+        }
+        write("deleted", VALUE);
+        boolean isDeletedFirst = random.nextInt(3) == 0;
+        if (isDeletedFirst) {
+            write("deleted", Tombstone.TOMBSTONE);
+        }
+        advance(random.nextLong(2 * MIN_AGE_MILLIS));
+        Runnable rollBack = snapshot();
+        other.start();
+        advance(3_000);
+        if (!isDeletedFirst) {
+            write("deleted", Tombstone.TOMBSTONE);
+        }
+        advance(random.nextLong(3 * PURGE_MILLIS / 2));
+        boolean hasPurged = count(Event.TOMBSTONE_PURGED) > 0;
+
+        rollBack.run();
+        readFor("deleted", 2_000);
+        advance(30_000);
+
+        assertThat(valuesInService("deleted")).isZero();
+        assertThat(hasPurged || !machine.isRetired()).as("a harmless snapshot serves").isTrue();
+    }
+}
