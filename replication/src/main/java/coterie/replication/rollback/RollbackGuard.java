@@ -260,7 +260,8 @@ public final class RollbackGuard implements RollbackWitnesses {
         pendingMembers.removeAll(membersStoringThisRun);
         pendingMembers.removeAll(disconnectedMembers);
         pendingMembers.forEach(this::sendWitnessRequest);
-        boolean isUrgent = pendingMembers.stream().anyMatch(uncheckedMembers::contains);
+        // A lost query must not keep a member that has just connected in quarantine for long.
+        boolean isUrgent = port.otherMembers().stream().anyMatch(uncheckedMembers::contains);
         environment.schedule(
                 RETRY_BACKOFF.maxDelayNanos(isUrgent ? 0 : attempts),
                 () -> queryPeriodically(attempts + 1));

@@ -67,6 +67,19 @@ class QuarantineTest {
     }
 
     @Test
+    void lostReplyOfAMemberThatReturnsLateIsRequestedAgainSoon() {
+        cluster.isolate("n2");
+        cluster.isolate("n3");
+        cluster.advanceMillis(600_000);
+        cluster.reconnect("n2");
+        cluster.advanceMillis(10);
+
+        letTheRepliesThrough();
+
+        assertThat(cluster.node("n1").mayShareRecordsWith(id("n2"))).isTrue();
+    }
+
+    @Test
     void messagesDoNotOutliveTheirConnection() {
         probeFromN2(1);
         cluster.isolate("n2");
