@@ -73,8 +73,6 @@ class SessionStoreTest {
 
             round.run();
             LeakCheck.assertFlat(process(cluster, 0), directory, round.run(), round);
-
-            printTombstoneSize(cluster);
         }
     }
 
@@ -188,25 +186,6 @@ class SessionStoreTest {
                             == requests.size();
                 });
         return results.get();
-    }
-
-    /** With a member down, the remaining sessions expire, and nothing is purged. */
-    private static void printTombstoneSize(PartitionableCluster cluster) {
-        cluster.kill(NODES - 1);
-        Await.until(
-                "only tombstones remain",
-                () -> {
-                    MetricsScrape metrics = metrics(cluster);
-                    double tombstones = metrics.sum("coterie_storage_tombstones", "");
-                    if (tombstones < metrics.sum("coterie_storage_keys", "")) {
-                        return false;
-                    }
-                    double bytes = metrics.sum("coterie_storage_used_bytes", "");
-                    System.out.printf(
-                            "%.0f tombstones take %.0f bytes each%n",
-                            tombstones, bytes / tombstones);
-                    return true;
-                });
     }
 
     private static MetricsScrape metrics(PartitionableCluster cluster) {
