@@ -37,6 +37,7 @@ final class DiskRollbacks {
     private @Nullable Machine copiedMachine;
     private List<SimulatedDisk> diskCopies = List.of();
     private byte[] encodedRunHistory = {};
+    private long copiedDirectoryId;
     private long copiedCommitPosition;
     private Set<NodeId> membersAtCopy = Set.of();
     private @Nullable StateDisk metadataLogCopy;
@@ -67,6 +68,9 @@ final class DiskRollbacks {
         }
         machine.crash();
         machine.restore(diskCopies, encodedRunHistory);
+        if (copiedDirectoryId != machine.directoryId().value()) {
+            machine.readmit();
+        }
         if (metadataLogCopy != null) {
             machine.setMetadataLogDisk(metadataLogCopy);
             cluster.metadataChecker().resetProgress(machine.id());
@@ -131,6 +135,7 @@ final class DiskRollbacks {
         if (!machine.isRetired()) {
             cluster.scheduler().trace("copy", machine.id().value());
             copiedMachine = machine;
+            copiedDirectoryId = machine.directoryId().value();
             diskCopies = machine.disks().copyAll();
             encodedRunHistory = machine.runHistoryDisk().read();
             SimulatedProcess process = machine.process();

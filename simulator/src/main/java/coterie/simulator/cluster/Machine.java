@@ -70,6 +70,7 @@ final class Machine {
     private long directoryId = 1;
     private long minCheckedOrderAtWipe = -1;
     private boolean isRollbackCheckPending;
+    private boolean isReadmitted;
     private boolean reportsPurges;
     private long purgedUpToMillis;
 
@@ -177,6 +178,15 @@ final class Machine {
     void reactivate() {
         retired = false;
         start();
+    }
+
+    /** The restored files are those of a replaced directory, which an operator lets return. */
+    void readmit() {
+        isReadmitted = true;
+    }
+
+    boolean isReadmitted() {
+        return isReadmitted;
     }
 
     /**
@@ -335,6 +345,7 @@ final class Machine {
                     .forEach(run -> maxWipedRunOrder = Math.max(maxWipedRunOrder, run.runOrder()));
             startedWithClockBehindWipedRun = false;
             directoryId++;
+            isReadmitted = false;
             metadataLogDisk = null;
             runHistoryDisk = new StateDisk(RunHistory.NONE.encode());
         }

@@ -149,7 +149,7 @@ final class SimulatedProcess {
                 machine.fileIdentity(),
                 newStateStore(machine.runHistoryDisk(), random, "its run history"),
                 machine.directoryId().value(),
-                false,
+                machine.isReadmitted(),
                 machine::purgedUpToMillis);
     }
 
