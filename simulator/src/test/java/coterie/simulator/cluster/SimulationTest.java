@@ -85,11 +85,8 @@ class SimulationTest {
         return List.copyOf(kinds);
     }
 
-    private static long firstSeedWith(VersionPlan versions) {
-        return LongStream.range(1, 1_000)
-                .filter(seed -> VersionPlan.of(seed).equals(versions))
-                .findFirst()
-                .orElseThrow();
+    private static LongStream seedsWith(VersionPlan versions) {
+        return LongStream.range(1, 2_000).filter(seed -> VersionPlan.of(seed).equals(versions));
     }
 
     @Test
@@ -101,15 +98,27 @@ class SimulationTest {
 
     @Test
     void someSeedsStayAtAnOlderVersion() {
-        assertThat(messagesOf(firstSeedWith(new VersionPlan(ClusterVersion.V0_1, false))))
+        assertThat(
+                        messagesOf(
+                                seedsWith(new VersionPlan(ClusterVersion.V0_1, false))
+                                        .findFirst()
+                                        .orElseThrow()))
                 .contains("LeaseGrant", "Replicate")
                 .doesNotContain("ReplicateDelta", "HealthReport");
     }
 
     @Test
     void someSeedsUpgradeWhileTheClientsAreRunning() {
-        assertThat(messagesOf(firstSeedWith(new VersionPlan(ClusterVersion.V0_1, true))))
-                .containsSubsequence("Replicate", "upgrade", "ReplicateDelta");
+        List<String> stages = List.of("Replicate", "upgrade", "ReplicateDelta");
+
+        // About one in four of these runs has a write that suits a delta.
+        assertThat(
+                        seedsWith(new VersionPlan(ClusterVersion.V0_1, true))
+                                .mapToObj(SimulationTest::messagesOf)
+                                .map(kinds -> kinds.stream().filter(stages::contains).toList())
+                                .filter(kinds -> kinds.contains("ReplicateDelta"))
+                                .findFirst())
+                .contains(stages);
     }
 
     @Test
