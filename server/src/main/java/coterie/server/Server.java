@@ -131,18 +131,11 @@ public final class Server {
                         transport,
                         registry,
                         peerSettings);
+        ShardLoop loop = transport.shards().getFirst();
         this.purgeWatermark =
-                new PurgeWatermark(
-                        storage.purgeWatermarkFile(),
-                        settings.tombstonesMinAge(),
-                        transport.shards().getFirst());
+                new PurgeWatermark(storage.purgeWatermarkFile(), settings.tombstonesMinAge(), loop);
         this.runHistory =
-                new RunHistoryFile(
-                        storage,
-                        runId,
-                        isReadmitted,
-                        purgeWatermark,
-                        transport.shards().getFirst().mailbox());
+                new RunHistoryFile(storage, runId, isReadmitted, purgeWatermark, loop.mailbox());
         this.interceptor = host.interceptor();
         List<ShardDependencies> shards = createShardDependencies(registry);
         this.node = createNode(shards);

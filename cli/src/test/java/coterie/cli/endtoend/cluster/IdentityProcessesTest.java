@@ -364,7 +364,8 @@ class IdentityProcessesTest {
         String[] options = {
             "--cluster=" + clusterOption(0, 1),
             "--partitions=8",
-            "--tombstones.min-age=1s",
+            "--hints.max-age=1s",
+            "--tombstones.min-age=2s",
             "--anti-entropy.interval=1s"
         };
         NodeUnderTest n2 = launch("two", "n2", 1, options);
