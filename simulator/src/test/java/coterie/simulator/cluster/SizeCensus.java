@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import coterie.storage.ShardTable;
+import coterie.storage.version.Siblings;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
@@ -17,8 +18,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the rows of every table, and the elements of every collection that a node's code can
- * reach. It finds both by enumeration, so a new table or queue is counted without a change here.
+ * Counts the rows and bytes of every table, and the elements of every collection that a node's code
+ * can reach. It finds both by enumeration, so a new table or queue is counted without a change
+ * here.
  */
 final class SizeCensus {
 
@@ -35,7 +37,7 @@ final class SizeCensus {
         SizeCensus census = new SizeCensus();
         for (SimulatedProcess process : cluster.processes()) {
             for (ShardTable table : ShardTable.values()) {
-                census.count(table.name(), ExpiryInterceptor.rowCount(process.machine(), table));
+                census.countRows(process.machine(), table);
             }
             census.add("", process.node());
             process.shards().forEach(shard -> census.add("", shard.engine()));
@@ -44,6 +46,17 @@ final class SizeCensus {
             census.visit(census.unvisited.removeFirst());
         }
         return census.sizes;
+    }
+
+    /** The size reveals rows that grow, such as a counter that is never folded. */
+    private void countRows(Machine machine, ShardTable table) {
+        for (int shard = 0; shard < machine.shardCount(); shard++) {
+            Collection<byte[]> rows = machine.disks().disk(shard).recoverableRows(table).values();
+            count(table.name(), rows.size());
+            count(
+                    table.name() + " in hundreds of bytes",
+                    rows.stream().mapToLong(row -> row.length).sum() / 100);
+        }
     }
 
     private void count(String name, long size) {
@@ -59,6 +72,8 @@ final class SizeCensus {
     private void visit(Reference reference) {
         String holder = reference.holder;
         switch (reference.object) {
+            // Which records are in memory depends on the last flush. The tables have them all.
+            case Siblings _ -> {}
             case Object object when isNodeCode(object.getClass()) -> visitFields(object);
             case Cache<?, ?> cache -> add(holder, cache.asMap());
             case Map<?, ?> map -> {
