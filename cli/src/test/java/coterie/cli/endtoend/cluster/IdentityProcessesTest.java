@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
+import coterie.cli.monitor.MetricsScrape;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
@@ -377,12 +378,7 @@ class IdentityProcessesTest {
         awaitReady(n2);
         run("delete", "b", "k").assertSuccess();
         PartitionableCluster.await(
-                "both have purged the tombstone",
-                () ->
-                        Stream.of(0, 1)
-                                .allMatch(node ->
-                                        get(node, "/metrics")
-                                                .contains("\ncoterie_storage_keys 0")));
+                "both have purged the tombstone", () -> hasPurged(0) && hasPurged(1));
         stop(n2);
 
         for (int start = 0; start < 2; start++) {
@@ -393,6 +389,11 @@ class IdentityProcessesTest {
 
         assertThat(client(0).get("/v1/kv/b/k?replica=n1").status()).isEqualTo(404);
         assertThat(directory.resolve("copy/shard-0")).isNotEmptyDirectory();
+    }
+
+    private boolean hasPurged(int portIndex) {
+        MetricsScrape metrics = MetricsScrape.of(get(portIndex, "/metrics"));
+        return metrics.sum("coterie_events_total", "\"tombstone-collected\"") > 0;
     }
 
     /** On an overloaded machine, a node stops waiting for that before it is ready. */
