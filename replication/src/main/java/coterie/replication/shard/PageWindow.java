@@ -55,6 +55,8 @@ public final class PageWindow {
     }
 
     /**
+     * Starts a scan.
+     *
      * @param shouldContinue once it is false, the scan ends early
      * @param handler charges the budget for a page and starts its work, which runs the second
      *     argument when it ends
