@@ -71,6 +71,8 @@ public final class Round {
     }
 
     /**
+     * Creates the round of a request.
+     *
      * @param lists the key's preference lists, one for each ring that the request uses
      */
     public static Round of(List<PreferenceList> lists, QuorumSpec quorum) {

@@ -292,7 +292,7 @@ final class Sweep {
                                 id ->
                                         new RegisterRequest.Compare(
                                                 id, shard.epoch(), partition, ballots),
-                                onReply::accept,
+                                reply -> onReply.accept(reply),
                                 _ -> onReply.accept(null));
             }
         }
