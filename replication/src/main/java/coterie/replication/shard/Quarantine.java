@@ -11,7 +11,7 @@ import java.util.Deque;
  */
 final class Quarantine {
 
-    /** Further messages are dropped, as on a congested connection. */
+    /** Beyond this the oldest is dropped, so that a frozen member cannot crowd out the others. */
     static final int MAX_HELD_MESSAGES = 1_024;
 
     /** Nobody waits for an older message. */
@@ -34,9 +34,10 @@ final class Quarantine {
             return;
         }
         dropExpired();
-        if (held.size() < MAX_HELD_MESSAGES) {
-            held.add(new Held(to, message, environment.nanos()));
+        if (held.size() == MAX_HELD_MESSAGES) {
+            held.removeFirst();
         }
+        held.add(new Held(to, message, environment.nanos()));
     }
 
     /** Sends the messages that may leave now. */

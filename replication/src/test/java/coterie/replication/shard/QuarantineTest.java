@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest.Probe;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.ring.PartitionId;
 import java.util.stream.LongStream;
@@ -30,8 +30,7 @@ class QuarantineTest {
                     .peerListener()
                     .onMessage(
                             id("n2"),
-                            new PeerRequest.Probe(
-                                    request, cluster.membership().epoch(), PartitionId.of(0)));
+                            new Probe(request, cluster.membership().epoch(), PartitionId.of(0)));
         }
         cluster.advanceMillis(10);
         assertThat(acknowledged()).isEmpty();
@@ -53,6 +52,20 @@ class QuarantineTest {
         letTheRepliesThrough();
 
         assertThat(acknowledged()).hasSize(Quarantine.MAX_HELD_MESSAGES).isSorted();
+    }
+
+    @Test
+    void messagesForAFrozenMemberDoNotCrowdOutLaterOnes() {
+        for (long request = 0; request < Quarantine.MAX_HELD_MESSAGES; request++) {
+            Probe probe = new Probe(-1, cluster.membership().epoch(), PartitionId.of(0));
+            cluster.node("n1").peerListener().onMessage(id("n3"), probe);
+        }
+        probeFromN2(1);
+
+        cluster.setMessageFilter((to, _) -> !to.equals(id("n3")));
+        cluster.advanceMillis(1_000);
+
+        assertThat(acknowledged()).containsExactly(0L);
     }
 
     @Test
