@@ -43,7 +43,7 @@ final class CounterCompactor {
 
     private static final long BYTES_PER_TOTAL = 64;
 
-    /** A fold takes two round trips, so this is about 600 maps a second if each is 100 ms. */
+    /** A fold takes two round trips, so this allows up to 640 maps a second if each is 100 ms. */
     private static final int MAX_FOLDS_IN_FLIGHT = 128;
 
     /** Each has one page of maps in the queue of folds, so they take turns. */

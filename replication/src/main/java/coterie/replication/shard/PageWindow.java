@@ -22,9 +22,6 @@ public final class PageWindow {
 
     static final int PAGES_WITH_REGIONS = 16;
 
-    /** The pause after the storage engine was too busy to read. */
-    private static final long RETRY_NANOS = 1_000_000_000L;
-
     private final ShardContext shard;
     private final JobQueue<Consumer<Runnable>, Boolean> inFlight;
     private final JobQueue<Consumer<Runnable>, Boolean> beingRead;
@@ -111,7 +108,7 @@ public final class PageWindow {
                 onRead.run();
             } else if (page == null) {
                 onDone.run();
-                shard.environment().schedule(RETRY_NANOS, this::awaitTurn);
+                shard.environment().schedule(PartitionScanner.RETRY_NANOS, this::awaitTurn);
             } else {
                 handler.accept(page.entries(), onDone);
                 position = page.resumeAfter();

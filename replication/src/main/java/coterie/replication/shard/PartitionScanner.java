@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class PartitionScanner<E> {
 
     /** The pause after the storage engine was too busy to read. */
-    private static final long RETRY_NANOS = 1_000_000_000L;
+    static final long RETRY_NANOS = 1_000_000_000L;
 
     private final ShardContext shard;
     private final Function<@Nullable Key, TableScan<Page<E, Key>>> scanAfter;
