@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A durable note that corruption has cost a partition records. It is stored as a pending repair
  * with a peer that does not exist, which older releases replace by a comparison with all replicas.
+ * The last three are written only before cluster version 0.8.
  */
 public enum LossMarker {
     /** Some records are {@linkplain RecordLookup#isLost lost}, and no replica had them. */
@@ -50,8 +51,23 @@ public enum LossMarker {
     }
 
     public static PendingRepair excluding(String bucket, PartitionId partition) {
-        long hash = UUID.nameUUIDFromBytes(bucket.getBytes(UTF_8)).getLeastSignificantBits();
-        return EXCLUDED_BUCKET.in(partition, Long.toHexString(hash));
+        return EXCLUDED_BUCKET.in(partition, Long.toHexString(hashOf(bucket)));
+    }
+
+    /** Identifies a bucket in the records of losses. */
+    public static long hashOf(String bucket) {
+        return UUID.nameUUIDFromBytes(bucket.getBytes(UTF_8)).getLeastSignificantBits();
+    }
+
+    /** The {@linkplain #hashOf hash} in a row of {@link #EXCLUDED_BUCKET}. */
+    public static long excludedHash(PendingRepair row) {
+        return Long.parseUnsignedLong(
+                row.peer().value().substring(EXCLUDED_BUCKET.peerName.length()), 16);
+    }
+
+    /** Returns null for an ordinary pending repair. */
+    public static @Nullable LossMarker of(PendingRepair row) {
+        return row.reason() == PendingRepair.Reason.LOSS_MARKER ? ofPeer(row.peer()) : null;
     }
 
     /** The largest N whose keys the row declares lost, or 0. */

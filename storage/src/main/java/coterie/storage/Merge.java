@@ -118,7 +118,7 @@ public record Merge(ReplicatedRecord record, boolean coversAllPrimaries) impleme
 
     /**
      * An update that records a key as lost to corruption, because another replica has only its
-     * name.
+     * name. Only cluster versions before 0.8 need it.
      */
     public record LostKey() implements Update {
         @Override

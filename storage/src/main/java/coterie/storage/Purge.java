@@ -68,7 +68,7 @@ public record Purge(ExpectedVersion expected, CausalContext prunableEntries) imp
      */
     public static boolean hasOnlyTombstones(StoredRecord record) {
         Siblings siblings = record.siblings();
-        return siblings.isAbsent() && !siblings.context().isEmpty();
+        return siblings.isAbsent() && !siblings.hasNoWrite();
     }
 
     /**
@@ -79,7 +79,8 @@ public record Purge(ExpectedVersion expected, CausalContext prunableEntries) imp
     public static boolean isCandidate(StoredRecord record, int maxPrunableEntries) {
         Siblings siblings = record.siblings();
         return hasOnlyTombstones(record)
-                || (siblings.context().size() > maxPrunableEntries
+                || (!siblings.isLost()
+                        && siblings.context().size() > maxPrunableEntries
                         && siblings.prunableEntries().size() > maxPrunableEntries);
     }
 

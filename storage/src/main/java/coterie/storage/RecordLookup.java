@@ -14,9 +14,17 @@ public sealed interface RecordLookup {
      */
     boolean verified();
 
-    /** Whether the key had a record here, of which corruption has left nothing. */
+    /**
+     * Whether the key had a record, of which corruption has left nothing here. Before cluster
+     * version 0.8, that is stored as an empty unverified record.
+     */
     default boolean isLost() {
-        return !verified() && siblings().context().isEmpty();
+        return siblings().isLost() || (!verified() && siblings().context().isEmpty());
+    }
+
+    /** Whether other replicas may have something that corruption has cost this one. */
+    default boolean needsRecovery() {
+        return !verified() || siblings().isLost();
     }
 
     /** A record that passed its checksum. */

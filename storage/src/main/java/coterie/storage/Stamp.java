@@ -21,7 +21,7 @@ public record Stamp(long high, long middle, long low) implements Comparable<Stam
 
     /** Returns a record's stamp. The replica count is excluded, because clients do not see it. */
     public static Stamp of(Key key, Siblings siblings) {
-        if (siblings.context().isEmpty()) {
+        if (siblings.hasNoWrite()) {
             return NONE;
         }
         VersionDigest digest = VersionDigest.of(key, siblings, 1);

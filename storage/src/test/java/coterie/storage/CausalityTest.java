@@ -90,6 +90,33 @@ class CausalityTest {
     }
 
     @Test
+    void lostRecordLosesToEveryWriteAndKeepsTheLawsOfMerging() {
+        Property.forAll(
+                HISTORIES,
+                Gen.longs(),
+                seed -> {
+                    History history = new History(seed);
+                    history.run();
+                    Siblings first = history.oneOf(history.messages).siblings();
+                    Siblings second = history.oneOf(history.messages).siblings();
+                    List<Siblings> states =
+                            List.of(Siblings.NONE, Siblings.LOST, Siblings.GIVEN_UP, first, second);
+                    for (Siblings a : states) {
+                        assertThat(a.merge(Siblings.LOST))
+                                .isEqualTo(a.hasNoWrite() ? Siblings.LOST : a);
+                        assertThat(a.merge(Siblings.GIVEN_UP).values()).isEqualTo(a.values());
+                        assertThat(a.merge(Siblings.GIVEN_UP).isLost()).isFalse();
+                        for (Siblings b : states) {
+                            assertThat(a.merge(b)).isEqualTo(b.merge(a));
+                            for (Siblings c : states) {
+                                assertThat(a.merge(b).merge(c)).isEqualTo(a.merge(b.merge(c)));
+                            }
+                        }
+                    }
+                });
+    }
+
+    @Test
     void mergeIsCommutativeAssociativeAndIdempotent() {
         Property.forAll(
                 HISTORIES,

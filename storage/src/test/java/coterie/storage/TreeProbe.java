@@ -97,8 +97,12 @@ final class TreeProbe {
                     TreeContribution contribution =
                             TreeContribution.of(key, record.siblings(), record.replicaCount());
                     forest.apply(new RecordChange(partition, key, null, contribution, false));
-                    leaves.add(SHAPE.leafOf(key.hash()));
+                } else {
+                    forest.apply(
+                            new RecordChange(
+                                    partition, key, null, TreeContribution.ofCorrupt(key), false));
                 }
+                leaves.add(SHAPE.leafOf(key.hash()));
             }
             List<TreeQuery> queries = queries(partition, leaves);
             long commit = root(partition).commit();

@@ -110,7 +110,7 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
 
     /** The result is cached, so it must not depend on the time or on the bucket's properties. */
     private static @Nullable VersionDigest digestIfDeleted(Key key, RecordLookup record) {
-        if (!record.verified() || !record.siblings().isAbsent()) {
+        if (record.needsRecovery() || !record.siblings().isAbsent()) {
             return null;
         }
         return record.siblings().context().isEmpty()

@@ -54,9 +54,11 @@ final class TreeAudit {
     }
 
     private void add(Key key, @Nullable StoredRecord record) {
-        if (record != null) {
-            sum = sum.plus(VersionDigest.of(key, record.siblings(), record.replicaCount()));
-        }
+        sum =
+                sum.plus(
+                        record == null
+                                ? TreeContribution.ofCorrupt(key).digest()
+                                : VersionDigest.of(key, record.siblings(), record.replicaCount()));
     }
 
     /**
@@ -96,7 +98,7 @@ final class TreeAudit {
                     Key key = ReadView.keyOf(cursor.key());
                     RecordLookup lookup = view.decode(cursor.key(), value);
                     add(key, lookup instanceof RecordLookup.Found found ? found.record() : null);
-                    if (!lookup.verified()) {
+                    if (lookup.needsRecovery()) {
                         unverified.add(key);
                     }
                 }

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * immediately, and the scan picks up any other change later. Leaves can therefore be recomputed in
  * arbitrarily small steps while the store changes.
  *
- * <p>A corrupt record contributes nothing. If one is found in a trusted leaf, its former
- * contribution is unknown, so the leaf is recomputed. Its key is then remembered, so that finding
- * the record again or replacing it does not invalidate the leaf.
+ * <p>A corrupt record counts as a lost one, so that no comparison overlooks it. If one is found in
+ * a trusted leaf, its former contribution is unknown, so the leaf is recomputed. Its key is then
+ * remembered, so that finding the record again or replacing it does not invalidate the leaf.
  */
 final class PartitionTrees {
 
@@ -93,8 +93,10 @@ final class PartitionTrees {
         if (!isIncluded(key)) {
             return;
         }
-        if (change.before() != null && !wasKnownCorrupt) {
-            add(leaf, change.before(), true);
+        TreeContribution before =
+                wasKnownCorrupt ? TreeContribution.ofCorrupt(key) : change.before();
+        if (before != null) {
+            add(leaf, before, true);
         }
         if (change.after() != null) {
             add(leaf, change.after(), false);
@@ -160,9 +162,8 @@ final class PartitionTrees {
         untrustedLeaves.clear(range.firstLeaf(), leaf);
         changedLeaves.set(range.firstLeaf(), leaf);
         lastScannedKey = key;
-        if (contribution != null) {
-            add(leaf, contribution, false);
-        } else if (corruptKeys.size() < MAX_CORRUPT_KEYS) {
+        add(leaf, contribution == null ? TreeContribution.ofCorrupt(key) : contribution, false);
+        if (contribution == null && corruptKeys.size() < MAX_CORRUPT_KEYS) {
             corruptKeys.add(key);
         }
     }

@@ -1,6 +1,7 @@
 package coterie.storage.merkle;
 
 import coterie.ring.Key;
+import coterie.storage.StoredRecord;
 import coterie.storage.version.Siblings;
 
 /**
@@ -14,5 +15,10 @@ public record TreeContribution(int replicaCount, VersionDigest digest) {
 
     public static TreeContribution of(Key key, Siblings siblings, int replicaCount) {
         return new TreeContribution(replicaCount, VersionDigest.of(key, siblings, replicaCount));
+    }
+
+    /** A corrupt record's N is unknown, so it counts in the comparisons with all replicas. */
+    public static TreeContribution ofCorrupt(Key key) {
+        return of(key, Siblings.LOST, StoredRecord.MAX_REPLICA_COUNT);
     }
 }

@@ -25,6 +25,17 @@ public final class Siblings {
     /** The state of a key that was never written. */
     public static final Siblings NONE = new Siblings(CausalContext.EMPTY, List.of());
 
+    /**
+     * The state of a key whose record corruption has destroyed. In a merge, it beats {@link #NONE},
+     * and loses to everything else. Older cluster versions than 0.8 would take it for a delete.
+     */
+    public static final Siblings LOST = withReservedDot(2);
+
+    /**
+     * The state of a key whose loss was accepted. It reads, spreads and is purged like a delete.
+     */
+    public static final Siblings GIVEN_UP = withReservedDot(3);
+
     private static final long SIBLING_HEAP_BYTES = 160;
     private static final long PACKED_ENTRY_HEAP_BYTES = 56;
 
@@ -40,6 +51,21 @@ public final class Siblings {
         this.context = context;
         this.values = PackedEntries.packIfLargeMap(values);
         this.sizeBytes = sizeOf(this.values);
+    }
+
+    /** The incarnation spells LOST. The birth differs from that of every {@link Attempt}. */
+    private static Siblings withReservedDot(long counter) {
+        Dot dot = new Dot(new Actor(0x4c4f5354, 2), counter);
+        return new Siblings(CausalContext.EMPTY.withAllUpTo(dot), List.of());
+    }
+
+    public boolean isLost() {
+        return values.isEmpty() && context.equals(LOST.context);
+    }
+
+    /** Whether this is {@link #NONE} or {@link #LOST}. */
+    public boolean hasNoWrite() {
+        return context.isEmpty() || isLost();
     }
 
     private static long sizeOf(List<Sibling> values) {
@@ -135,6 +161,9 @@ public final class Siblings {
      *     a correct history
      */
     public Siblings merge(Siblings other) {
+        if (isLost() || other.isLost()) {
+            return context.isEmpty() || !other.hasNoWrite() ? other : this;
+        }
         if (values instanceof PackedEntries packed
                 && other.values instanceof PackedEntries otherPacked) {
             // Common siblings are always kept, so only the others need merging.

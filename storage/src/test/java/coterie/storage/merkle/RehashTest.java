@@ -107,9 +107,9 @@ class RehashTest {
         MerkleForest fromScratch() {
             MerkleForest rebuilt = new MerkleForest(SHALLOW_SHAPE, true);
             records.forEach((key, contribution) -> {
-                if (!corruptKeys.contains(key)) {
-                    rebuilt.apply(new RecordChange(PARTITION, key, null, contribution, false));
-                }
+                TreeContribution expected =
+                        corruptKeys.contains(key) ? TreeContribution.ofCorrupt(key) : contribution;
+                rebuilt.apply(new RecordChange(PARTITION, key, null, expected, false));
             });
             return rebuilt;
         }
@@ -148,7 +148,7 @@ class RehashTest {
     }
 
     @Test
-    void detectedCorruptRecordIsExcludedUntilReplaced() {
+    void detectedCorruptRecordCountsAsLostUntilReplaced() {
         Property.forAll(
                 80,
                 Gen.longs(),
