@@ -115,8 +115,8 @@
                                     <goal>mutationCoverage</goal>
                                 </goals>
                                 <configuration>
-                                    <targetClasses>*.ReplicaTrust,*.LossAssessment,*.CorruptRecords,*.LostKeys*,*.RecordRecovery*</targetClasses>
-                                    <targetTests>*.quorum.replica.*Test,*.ReplicaTrustTest,*.Lost*Test,*.AntiEntropyTest</targetTests>
+                                    <targetClasses>*.Claim*,*.ReplicaTrust,*.DamageReporter,*.RangeLosses,*.LostRange,*.LegacyLoss*,*.CorruptRecords,*.LostKeys*,*.RecordRecovery*</targetClasses>
+                                    <targetTests>*.quorum.replica.*Test,*.ClaimTest,*.ReplicaTrustTest,*.*Lost*Test,*.*LossesTest,*.AntiEntropyTest</targetTests>
                                     <mutationThreshold>85</mutationThreshold>
                                     <reportsDirectory>target/mutations/losses</reportsDirectory>
                                 </configuration>

@@ -67,13 +67,8 @@ final class SafetyTexts {
             case Finding.Uncopied(String bucket, int done, int partitions) ->
                     text(
                             "The n or w of the bucket '%s' has changed, and its keys are being copied: %s of"
-                                    + " %s partitions are done. This ends only while all members run%s.",
-                            bucket,
-                            done,
-                            partitions,
-                            reports.values().stream().anyMatch(report -> report.losses() > 0)
-                                    ? ", and waits if the bucket has lost data"
-                                    : "");
+                                    + " %s partitions are done. This ends only while all members run.",
+                            bucket, done, partitions);
             case Finding.Lagging(Lag.Kind kind, List<NodeId> members) ->
                     text(
                             "%s may lack %s. Keep all members running and connected until repair finishes.",
@@ -87,8 +82,7 @@ final class SafetyTexts {
             case LOST_DATA ->
                     text(
                             "%s has lost data to corruption, and 'coterie status' names it. Its"
-                                    + " reads fail, and ring changes and a raise of its bucket's n"
-                                    + " wait for it. Restore it from a backup, or give it up with"
+                                    + " reads fail. Restore it from a backup, or give it up with"
                                     + " 'coterie accept-loss'. See docs/failures.md#lost-keys-and-ranges.",
                             name);
             case CORRUPT_ROWS ->

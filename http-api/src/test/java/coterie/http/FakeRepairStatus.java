@@ -16,6 +16,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** A repair status whose hints and pending repairs a test sets. */
 public final class FakeRepairStatus implements RepairStatus {
@@ -93,10 +94,16 @@ public final class FakeRepairStatus implements RepairStatus {
         Thread.ofVirtual().start(onStarted);
     }
 
+    /** Replaces the result that follows from the scrub's status. */
+    public volatile LossAcceptance.@Nullable Result acceptance;
+
     @Override
     public void acceptLosses(long timeoutNanos, Consumer<LossAcceptance.Result> listener) {
         boolean hadLoss = scrub.lost().count() > 0;
         scrub = ScrubStatus.NONE;
-        listener.accept(hadLoss ? LossAcceptance.Result.ACCEPTED : LossAcceptance.Result.NO_LOSS);
+        listener.accept(
+                acceptance != null
+                        ? acceptance
+                        : hadLoss ? LossAcceptance.Result.ACCEPTED : LossAcceptance.Result.NO_LOSS);
     }
 }

@@ -133,7 +133,7 @@ final class BucketChecks implements MemberReportService.CheckHandler {
     }
 
     private static boolean mayHaveUnseenKeys(ShardContext shard, KeyRange keys) {
-        return shard.trust().stateOf(keys.partition(), keys.bucket()).mayBeLost()
+        return shard.trust().claimFor(keys.partition(), keys.bucket()).mayBeLost()
                 || (shard.rings().metadata().supports(ClusterVersion.V0_7)
                         && !shard.engine().hintBacklogs().isEmpty());
     }

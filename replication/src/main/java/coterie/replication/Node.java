@@ -48,6 +48,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -239,6 +240,11 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     @Override
     public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
         control.propose(command, timeoutNanos, listener);
+    }
+
+    /** For a node without a metadata log: lets a fixture decide the commands that it proposes. */
+    public void decideProposalsWith(Function<Command, ProposalResult> fixture) {
+        ((MetadataControl.Fixed) control).decider().set(fixture);
     }
 
     @Override

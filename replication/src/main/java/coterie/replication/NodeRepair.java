@@ -11,12 +11,16 @@ import coterie.replication.safety.MemberSafety;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
+import coterie.storage.PendingRepair;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -156,7 +160,14 @@ public final class NodeRepair {
     public void acceptLosses(long timeoutNanos, Consumer<LossAcceptance.Result> listener) {
         shards.first()
                 .post(() ->
-                        new LossAcceptance(shards.first().context(), null, timeoutNanos, listener)
-                                .start());
+                        LossAcceptance.start(
+                                shards.first().context(), null, timeoutNanos, listener));
+    }
+
+    /** The pending repairs of all shards, and a marker for each damaged partition. Thread-safe. */
+    public SortedSet<PendingRepair> pendingRepairs() {
+        return shards.stream()
+                .flatMap(shard -> shard.context().trust().pendingRepairs().stream())
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 }

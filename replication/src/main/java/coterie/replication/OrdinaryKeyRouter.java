@@ -72,12 +72,8 @@ record OrdinaryKeyRouter(
         shard.post(
                 cluster.metadata().supports(ClusterVersion.V0_7)
                         ? () ->
-                                new LossAcceptance(
-                                                shard.context(),
-                                                bucket,
-                                                timeoutNanos,
-                                                _ -> onDone.run())
-                                        .start()
+                                LossAcceptance.start(
+                                        shard.context(), bucket, timeoutNanos, _ -> onDone.run())
                         : onDone);
     }
 }

@@ -153,6 +153,7 @@ public final class Shard {
             hintDelivery.onRingChanged();
         }
         context.trust().onMetadataChanged(before);
+        corruptRecords.legacyGuard().onMetadataChanged(before);
         replicaCountRaiser.reconcile();
         expiry.startIfSupported();
         indexer.reconcile();
@@ -210,7 +211,18 @@ public final class Shard {
         if (request.bucket() == null) {
             corruptRecords.acceptLoss();
         }
-        context.trust().acceptLoss(request.bucket(), () -> context.reply(from, reply));
+        context.trust()
+                .acceptMarkedLosses(
+                        request.bucket(),
+                        isAccepted ->
+                                context.reply(
+                                        from,
+                                        isAccepted
+                                                ? reply
+                                                : new PeerReply.Refused(
+                                                        request.id(),
+                                                        context.epoch(),
+                                                        PeerReply.Reason.DATA_LOST)));
     }
 
     /** Handles the reply to a request that this shard sent. */

@@ -4,6 +4,7 @@ import static coterie.replication.ShardFixture.N1;
 import static coterie.replication.ShardFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
 import coterie.replication.shard.HintSettings;
@@ -45,7 +46,11 @@ public final class LoneShard {
     public final StorageEngine engine;
 
     public LoneShard(int nodes) {
-        fixture = new ShardFixture(nodes, 8);
+        this(nodes, ClusterVersion.LATEST);
+    }
+
+    public LoneShard(int nodes, ClusterVersion version) {
+        fixture = new ShardFixture(nodes, 8, ShardFixture.UNLIMITED_BUDGET, version);
         fixture.rewriteMessagesFromN2(_ -> null);
         shard = fixture.n1().shard();
         context = shard.context();

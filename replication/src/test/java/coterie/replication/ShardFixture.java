@@ -1,5 +1,7 @@
 package coterie.replication;
 
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.repair.CommonRecords;
 import coterie.replication.repair.RepairContext;
@@ -15,7 +17,6 @@ import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.testkit.SentMessages;
-import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
@@ -66,7 +67,7 @@ public final class ShardFixture {
 
     private static final long HOP_NANOS = VirtualTime.MILLI;
     private static final long SYNC_NANOS = 5 * VirtualTime.MILLI;
-    private static final long UNLIMITED_BUDGET = 1L << 40;
+    static final long UNLIMITED_BUDGET = 1L << 40;
     private static final long HINT_BYTES = 1L << 26;
 
     private final Ring ring;
@@ -107,6 +108,8 @@ public final class ShardFixture {
         }
     }
 
+    private final ClusterVersion version;
+
     /** Creates a cluster that includes n1 and n2, with no effective limit on background work. */
     public ShardFixture(int nodeCount, int partitions) {
         this(nodeCount, partitions, UNLIMITED_BUDGET);
@@ -114,6 +117,11 @@ public final class ShardFixture {
 
     /** Creates a cluster with a rate limit on each shard's background work. */
     public ShardFixture(int nodeCount, int partitions, long budgetBytesPerSecond) {
+        this(nodeCount, partitions, budgetBytesPerSecond, ClusterVersion.LATEST);
+    }
+
+    ShardFixture(int nodeCount, int partitions, long budgetBytesPerSecond, ClusterVersion version) {
+        this.version = version;
         ring =
                 Ring.initial(
                         IntStream.rangeClosed(1, nodeCount)
@@ -157,7 +165,12 @@ public final class ShardFixture {
                         environment,
                         index == 0 ? withCallFilter(engine) : engine,
                         events::add);
-        Node node = new Node(self, TestMetadata.of(ring), settings, List.of(dependencies));
+        Node node =
+                new Node(
+                        self,
+                        ClusterMetadata.initial(ring).upgradedTo(version),
+                        settings,
+                        List.of(dependencies));
         ShardContext context =
                 new ShardContext(
                         node,

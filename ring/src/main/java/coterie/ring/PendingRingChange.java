@@ -1,5 +1,7 @@
 package coterie.ring;
 
+import java.util.List;
+
 /**
  * A ring change in progress.
  *
@@ -23,6 +25,11 @@ public record PendingRingChange(
         BEGIN,
         /** Reads use the new ring, and writes use both rings. */
         SWITCH
+    }
+
+    /** The departing members that the change does not wait for. */
+    public List<NodeId> deadMembers() {
+        return change.treatsDepartingAsDead() ? change.departingMembers() : List.of();
     }
 
     PendingRingChange withStep(Step newStep) {

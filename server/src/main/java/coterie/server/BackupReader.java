@@ -179,7 +179,12 @@ public final class BackupReader implements AutoCloseable {
 
     /** The partitions that have lost ordinary keys to corruption, whose names are unknown. */
     public List<String> lostRanges() {
-        return lostRanges.stream().map(String::valueOf).toList();
+        SortedSet<Integer> partitions = new TreeSet<>(lostRanges);
+        metadata.losses()
+                .lost()
+                .forEach(range ->
+                        range.partitions().forEach(partition -> partitions.add(partition.value())));
+        return partitions.stream().map(String::valueOf).toList();
     }
 
     private static boolean isPartitionRow(List<RowCopy> copies) {

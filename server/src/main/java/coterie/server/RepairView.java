@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -68,10 +67,7 @@ final class RepairView implements RepairStatus {
 
     @Override
     public SortedSet<PendingRepair> pendingRepairs() {
-        SortedSet<PendingRepair> pending = new TreeSet<>();
-        engines.forEach(engine -> pending.addAll(engine.pendingRepairs().keySet()));
-
-        return pending;
+        return node.repair().pendingRepairs();
     }
 
     @Override

@@ -158,6 +158,7 @@ public final class Restore {
                                 oldMetadata.credentials(),
                                 oldMetadata.lease(),
                                 MemberDirectories.NONE,
+                                oldMetadata.losses().withoutDamage(),
                                 oldMetadata.version())
                         .apply(new Command.NewGeneration(epoch))
                         .state();

@@ -200,7 +200,8 @@ public final class RingChangeWatcher {
                                 + member.id()
                                 + " has lost "
                                 + lost.describe()
-                                + "; the change waits if it moves them: see 'coterie accept-loss --help'");
+                                + "; see 'coterie accept-loss --help'. Until the upgrade to 0.8 is final,"
+                                + " the change waits if it moves them");
             }
         } catch (UnreachableException | ProblemException _) {
             // The member is down or older, and 'status' has the same information.

@@ -244,7 +244,8 @@ public final class MemberRoutes {
 
     private void startAcceptance(
             HttpExchange exchange, Command.AcceptLoss accept, long timeoutNanos) {
-        Epoch current = cluster.metadata().membership().epoch();
+        ClusterMetadata metadata = cluster.metadata();
+        Epoch current = metadata.membership().epoch();
         if (!accept.at().equals(current)) {
             exchange.sendProblem(
                     Problem.of(
@@ -253,8 +254,13 @@ public final class MemberRoutes {
                                     .formatted(current, accept.at())));
             return;
         }
+        // Accepting lost ranges begins an epoch.
+        Command.AcceptLoss rest =
+                metadata.losses().lost().isEmpty()
+                        ? accept
+                        : new Command.AcceptLoss(current.next());
         Consumer<LossAcceptance.Result> onResult =
-                result -> exchange.runOnEventLoop(() -> finishAcceptance(exchange, accept, result));
+                result -> exchange.runOnEventLoop(() -> finishAcceptance(exchange, rest, result));
         exchange.telemetry()
                 .auditProposal(accept, () -> repair.acceptLosses(timeoutNanos, onResult));
     }
@@ -262,7 +268,13 @@ public final class MemberRoutes {
     private void finishAcceptance(
             HttpExchange exchange, Command.AcceptLoss accept, LossAcceptance.Result result) {
         Consumer<Epoch> respond = epoch -> exchange.sendJson(202, Map.of("epoch", epoch.value()));
-        if (result == LossAcceptance.Result.STRONG_KEYS_REMAIN) {
+        if (result == LossAcceptance.Result.RANGES_REMAIN) {
+            exchange.sendProblem(
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "the lost ranges are not known to be accepted, because more damage was"
+                                    + " reported or too few voters responded; check the status again"));
+        } else if (result == LossAcceptance.Result.STRONG_KEYS_REMAIN) {
             proposer.propose(
                     exchange,
                     accept,

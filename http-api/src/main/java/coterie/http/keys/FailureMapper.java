@@ -10,7 +10,6 @@ import coterie.storage.Change;
 import coterie.storage.map.MapUpdate;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -91,7 +90,7 @@ final class FailureMapper {
     private static Problem quorumNotMet(Failure.QuorumNotMet notMet, boolean isWrite) {
         Map<String, Object> states = new LinkedHashMap<>();
         for (Failure.ReplicaReport report : notMet.replicas()) {
-            states.put(report.replica().toString(), name(report.state()));
+            states.put(report.replica().toString(), report.state().apiName());
         }
         boolean unknown = notMet.outcome() == Failure.Outcome.UNKNOWN;
         String outcome = unknown ? "; the write may still take effect" : "; nothing was written";
@@ -120,6 +119,9 @@ final class FailureMapper {
                     + ", and no replica supplied it: restore, write or delete a lost key,"
                     + " or run 'coterie accept-loss'";
         }
+        if (notMet.mayHaveLostData()) {
+            return causes + ", so it is not known whether the key exists";
+        }
         if (causes.isEmpty() && notMet.received() >= notMet.required()) {
             return "enough replicas responded, but they lack a write that the context names, or"
                     + " concurrent requests for the key interfered";
@@ -137,16 +139,13 @@ final class FailureMapper {
             case UNREACHABLE -> report.replica() + " is unreachable";
             case UNVERIFIED -> report.replica() + " is awaiting repair";
             case DATA_LOST -> report.replica() + " has lost data to corruption";
+            case UNDECIDED -> report.replica() + " has damaged data, and is awaiting repair";
             case NO_LEASE -> report.replica() + " has no ring lease";
             case OVERLOADED -> report.replica() + " is overloaded";
             case FULL -> report.replica() + " has a full disk";
             case NOT_READY -> report.replica() + " is starting or stopping";
             case FAILED -> report.replica() + " failed";
         };
-    }
-
-    private static String name(Failure.ReplicaState state) {
-        return state.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     private static Problem invalidQuorum(Failure.InvalidQuorum invalid) {

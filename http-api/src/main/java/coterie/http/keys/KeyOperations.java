@@ -235,7 +235,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             Problem problem = FailureMapper.problem(failure, isWrite);
             return failure instanceof Failure.QuorumNotMet notMet
                             && notMet.required() > 1
-                            && !notMet.hasLostData()
+                            && !notMet.mayHaveLostData()
                     ? problem.withAdvice("a lower " + (isWrite ? "W" : "R") + " may succeed")
                     : problem;
         }

@@ -10,6 +10,7 @@ import coterie.replication.api.Lag;
 import coterie.replication.api.LagReport;
 import coterie.replication.api.Losses;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.Member;
@@ -242,6 +243,19 @@ class RepairRoutesTest {
                 .doesNotContain("corrupt row");
         assertThat(api.request("POST", accept).status()).isEqualTo(202);
         assertThat(api.request("POST", accept).status()).isEqualTo(409);
+    }
+
+    @Test
+    void acceptanceThatTheMetadataLogHasNotCommittedIsNoSuccess() {
+        api.repair.acceptance = LossAcceptance.Result.RANGES_REMAIN;
+        String accept =
+                "/v1/cluster/accept-loss?epoch="
+                        + api.store.metadata().membership().epoch().value();
+
+        var response = api.request("POST", accept);
+
+        assertThat(response.status()).isEqualTo(409);
+        assertThat(response.text()).contains("check the status again");
     }
 
     @Test

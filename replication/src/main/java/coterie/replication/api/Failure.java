@@ -5,6 +5,7 @@ import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The failures that any client request can end with. */
@@ -39,6 +40,13 @@ public sealed interface Failure
         /** Whether a read has failed because it met a lost key or range. */
         public boolean hasLostData() {
             return replicas.stream().anyMatch(report -> report.state() == ReplicaState.DATA_LOST);
+        }
+
+        /** Also true if a replica that has not been heard may still have the data. */
+        public boolean mayHaveLostData() {
+            return hasLostData()
+                    || replicas.stream()
+                            .anyMatch(report -> report.state() == ReplicaState.UNDECIDED);
         }
 
         /** Returns a copy that reports the node's ring lease as expired. */
@@ -83,7 +91,17 @@ public sealed interface Failure
         /** The replica was the coordinator, and its ring lease expired before it could respond. */
         NO_LEASE,
         /** The replica has lost what a read asks for to corruption, and no other supplied it. */
-        DATA_LOST
+        DATA_LOST,
+        /** The same may be true, but not all replicas have been heard. From cluster version 0.8. */
+        UNDECIDED;
+
+        /** The name in the HTTP API, whose clients know only the released states. */
+        public String apiName() {
+            return (this == UNDECIDED ? UNVERIFIED : this)
+                    .name()
+                    .toLowerCase(Locale.ROOT)
+                    .replace('_', '-');
+        }
     }
 
     /**

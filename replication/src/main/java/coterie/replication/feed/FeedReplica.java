@@ -131,8 +131,8 @@ public final class FeedReplica {
                     && !(filter.forRegisters()
                             ? strongShard.isCompleteReplicaOf(partition)
                             : shard.trust()
-                                    .countsForStrictRead(
-                                            partition, filter.bucket(), n, n / 2 + 1))) {
+                                    .evidenceFor(partition, filter.bucket(), n, n / 2 + 1)
+                                    .countsForStrictRead())) {
                 return false;
             }
         }

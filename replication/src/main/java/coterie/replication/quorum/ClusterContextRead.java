@@ -91,7 +91,9 @@ final class ClusterContextRead extends Operation<@Nullable CausalContext> {
 
     private void onReadReply(NodeId from, PeerReply.ReadReply reply) {
         if (reply.verified()) {
-            mergedContext = mergedContext.join(reply.record().siblings().context());
+            if (!reply.isLost()) {
+                mergedContext = mergedContext.join(reply.record().siblings().context());
+            }
             pendingNodes.remove(from);
             queryNextRoundOrFinish();
         } else {

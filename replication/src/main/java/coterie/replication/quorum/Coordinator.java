@@ -174,7 +174,7 @@ public final class Coordinator {
      */
     private static boolean failedOnlyOnContext(ReadOutcome outcome) {
         return outcome instanceof Failure.QuorumNotMet failure
-                && !failure.hasLostData()
+                && !failure.mayHaveLostData()
                 && failure.received() >= failure.required();
     }
 

@@ -264,8 +264,15 @@ public final class ReadOperation extends Operation<ReadOutcome>
     }
 
     private void fail() {
-        if (policy.hasFoundOnlyLoss(replies)) {
-            replies.primariesWithLoss().forEach(node -> recordState(node, ReplicaState.DATA_LOST));
+        if (policy.mayBeLost(round, replies)) {
+            // A primary that has not responded may have an intact copy.
+            boolean isCertain =
+                    !shard().rings().sharesLosses()
+                            || round.allPrimaries().allMatch(replies::hasReplied);
+            replies.undecidedPrimaries().forEach(node -> recordState(node, ReplicaState.UNDECIDED));
+            for (NodeId node : replies.primariesWithLoss()) {
+                recordState(node, isCertain ? ReplicaState.DATA_LOST : ReplicaState.UNDECIDED);
+            }
         }
         shard().recordEvent(
                         waitScope == WaitScope.NOTHING

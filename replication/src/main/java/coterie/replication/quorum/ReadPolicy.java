@@ -46,10 +46,10 @@ record ReadPolicy(
     Step decide(Round round, ReadReplies replies, int hedges, WaitScope waitScope) {
         QuorumProgress progress = round.progress();
         boolean lacksContext = lacksContext(round, replies);
+        boolean mayBeLost = mayBeLost(round, replies);
         if (waitScope != WaitScope.NOTHING) {
-            // An empty fallback or a lost copy does not show that the key is absent.
-            boolean doubtsAbsence =
-                    hasFoundOnlyLoss(replies) || dependsOnEmptyFallback(round, replies);
+            // An empty fallback or a damaged copy does not show that the key is absent.
+            boolean doubtsAbsence = mayBeLost || dependsOnEmptyFallback(round, replies);
             boolean expectsMore =
                     waitScope == WaitScope.EXPECTED_QUORUMS
                             && !round.uncoveredSets().isEmpty()
@@ -61,6 +61,9 @@ record ReadPolicy(
                             : null;
             if (target == null && doubtsAbsence) {
                 target = firstUncontacted(round, rankedPrimaries, isReachable);
+            }
+            if (target == null && mayBeLost) {
+                target = firstUncontacted(round, round.allPrimaries().toList(), isReachable);
             }
             if (target == null && expectsMore) {
                 target = nextForExpectedQuorum(round, hedges);
@@ -76,7 +79,12 @@ record ReadPolicy(
                         case MET ->
                                 lacksContext
                                         ? !round.isComplete()
-                                        : doubtsAbsence && awaitsPrimary(round);
+                                        : doubtsAbsence
+                                                && awaitsAny(
+                                                        round,
+                                                        mayBeLost
+                                                                ? round.allPrimaries().toList()
+                                                                : rankedPrimaries);
                     };
             if (mayLearnMore || (expectsMore && awaitsExpectedNode(round))) {
                 return Verdict.WAIT;
@@ -84,7 +92,7 @@ record ReadPolicy(
         }
         boolean hasEnough =
                 (progress == QuorumProgress.MET && !lacksContext) || !purpose.needsQuorum();
-        return hasEnough && !hasFoundOnlyLoss(replies) ? Verdict.RESPOND : Verdict.FAIL;
+        return hasEnough && !mayBeLost ? Verdict.RESPOND : Verdict.FAIL;
     }
 
     /**
@@ -154,8 +162,8 @@ record ReadPolicy(
         return false;
     }
 
-    private boolean awaitsPrimary(Round round) {
-        for (NodeId node : rankedPrimaries) {
+    private boolean awaitsAny(Round round, List<NodeId> nodes) {
+        for (NodeId node : nodes) {
             if (round.mayRespond(node) && isReachable.test(node)) {
                 return true;
             }
@@ -174,10 +182,13 @@ record ReadPolicy(
                 && !replies.merged().context().covers(minContext);
     }
 
-    boolean hasFoundOnlyLoss(ReadReplies replies) {
+    /** Whether the read has found nothing, and corruption may be the reason. */
+    boolean mayBeLost(Round round, ReadReplies replies) {
         return purpose.failsOnLoss()
-                && !replies.primariesWithLoss().isEmpty()
-                && replies.merged().context().isEmpty();
+                && replies.merged().context().isEmpty()
+                && (!replies.primariesWithLoss().isEmpty()
+                        || (!replies.undecidedPrimaries().isEmpty()
+                                && !round.hasVerifiedPrimaryInEachSet()));
     }
 
     private static boolean dependsOnEmptyFallback(Round round, ReadReplies replies) {

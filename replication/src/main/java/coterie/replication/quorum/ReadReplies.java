@@ -23,6 +23,7 @@ final class ReadReplies {
     private final List<PrimaryContext> contexts = new ArrayList<>(3);
     private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
     private final List<NodeId> primariesWithLoss = new ArrayList<>(0);
+    private final List<NodeId> undecidedPrimaries = new ArrayList<>(0);
     private final boolean keepsOnlyMarkers;
     private Siblings merged = Siblings.NONE;
     private int replicaCount;
@@ -45,6 +46,10 @@ final class ReadReplies {
     void add(Target from, PeerReply.ReadReply reply) {
         ReplicatedRecord record =
                 reply.matchesDigest() ? Objects.requireNonNull(firstRecord) : reply.record();
+        // A read reports a loss, and leaves it to repair to spread it.
+        if (reply.isLost()) {
+            record = new ReplicatedRecord(Siblings.NONE, 0);
+        }
         Siblings siblings =
                 keepsOnlyMarkers ? record.siblings().onlyExpiryMarkers() : record.siblings();
         merged = firstRecord == null ? siblings : merged.merge(siblings);
@@ -55,6 +60,8 @@ final class ReadReplies {
         }
         if (from.isPrimary() && reply.isLost()) {
             primariesWithLoss.add(from.node());
+        } else if (from.isPrimary() && reply.isUndecided()) {
+            undecidedPrimaries.add(from.node());
         } else if (!from.isPrimary() && record.siblings().context().isEmpty()) {
             emptyFallbacks.add(from.node());
         }
@@ -62,6 +69,10 @@ final class ReadReplies {
 
     List<NodeId> emptyFallbacks() {
         return emptyFallbacks;
+    }
+
+    List<NodeId> undecidedPrimaries() {
+        return undecidedPrimaries;
     }
 
     List<NodeId> primariesWithLoss() {

@@ -213,7 +213,14 @@ public final class Round {
                 case PENDING -> pending++;
                 case TIMEOUT -> timedOut++;
                 case UNVERIFIED -> unverified += set.quorum().isSloppy() ? 1 : 0;
-                case UNREACHABLE, OVERLOADED, FULL, NOT_READY, FAILED, NO_LEASE, DATA_LOST -> {}
+                case UNREACHABLE,
+                        OVERLOADED,
+                        FULL,
+                        NOT_READY,
+                        FAILED,
+                        NO_LEASE,
+                        DATA_LOST,
+                        UNDECIDED -> {}
             }
         }
         return new PositionCounts(filled, pending, timedOut, unverified);
@@ -249,7 +256,7 @@ public final class Round {
             case PENDING -> 4;
             case UNVERIFIED -> 3;
             case TIMEOUT -> 2;
-            case UNREACHABLE, OVERLOADED, FULL, NOT_READY, FAILED, NO_LEASE, DATA_LOST ->
+            case UNREACHABLE, OVERLOADED, FULL, NOT_READY, FAILED, NO_LEASE, DATA_LOST, UNDECIDED ->
                     report.replica().isPrimary() ? 1 : 0;
         };
     }
@@ -460,6 +467,19 @@ public final class Round {
         return expectedSets.stream()
                 .anyMatch(
                         set -> set.count(this::stateOf, ReplicaState.OK) < set.quorum().required());
+    }
+
+    boolean hasVerifiedPrimaryInEachSet() {
+        return allSets().allMatch(set -> set.count(this::stateOf, ReplicaState.OK) > 0);
+    }
+
+    /** Includes those of the expected sets, and may repeat nodes. */
+    Stream<NodeId> allPrimaries() {
+        return allSets().flatMap(set -> set.primaries().stream());
+    }
+
+    private Stream<ReplicaSet> allSets() {
+        return Stream.concat(replicaSets.stream(), expectedSets.stream());
     }
 
     /** Whether the request's own quorum is met without fallbacks. */

@@ -12,8 +12,8 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.shard.Claim;
 import coterie.replication.shard.PeerMonitor;
-import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -175,19 +175,19 @@ final class WriteAttempt {
     private void unlessLost(Runnable update) {
         Key key = request.key();
         PartitionId partition = shard.rings().partitionOf(key);
-        ReplicaTrust.State state = shard.trust().stateOf(partition, key.bucket(), quorum.n());
+        Claim claim = shard.trust().evidenceFor(partition, key.bucket(), quorum.n(), 1).claim();
         boolean mayBeNewReplica =
                 bucket.lowestN() < bucket.n()
                         || !shard.placement()
                                 .readReplicas(partition)
                                 .contains(shard.self(), quorum.n());
-        if (readSiblings != null || !(mayBeNewReplica || state.mayBeLost())) {
+        if (readSiblings != null || !(mayBeNewReplica || claim.mayBeLost())) {
             update.run();
             return;
         }
         Consumer<Siblings> onFound =
                 found -> {
-                    if (found.context().isEmpty() && state.mayBeLost()) {
+                    if (found.context().isEmpty() && claim.mayBeLost()) {
                         listener.onEnded(DAMAGED);
                     } else {
                         ifStillPrimary(update);
@@ -197,7 +197,7 @@ final class WriteAttempt {
                 .read(
                         key,
                         local -> {
-                            if (local.siblings().context().isEmpty()) {
+                            if (local.siblings().hasNoWrite()) {
                                 // Until the upgrade is final, no write needs the earlier replicas.
                                 readMajority(
                                         ReadPurpose.MERGE,

@@ -279,7 +279,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
             case Failure.NotReady _ -> ReplicaState.NOT_READY;
             case Failure.NoLease _ -> ReplicaState.NO_LEASE;
             // The next candidate may not know of the loss.
-            case Failure.QuorumNotMet failure when failure.hasLostData() -> null;
+            case Failure.QuorumNotMet failure when failure.mayHaveLostData() -> null;
             case Failure.QuorumNotMet failure
                     when failure.outcome() == Failure.Outcome.NOTHING_DONE ->
                     ReplicaState.FAILED;

@@ -149,11 +149,7 @@ public final class AntiEntropy {
     private void retryPendingRepairsPeriodically() {
         shard.trust().review(this::runPendingRepairs);
         repairContext.corruptRecords().review();
-        shard.trust()
-                .toAssess()
-                .forEach(partition ->
-                        new LossAssessment(shard, repairContext.corruptRecords(), partition)
-                                .start());
+        LegacyLossAssessment.startAllDue(shard, repairContext.corruptRecords());
         runPendingRepairs();
         long jitter = shard.environment().random().nextLong(RETRY_NANOS / 4);
         shard.environment().schedule(RETRY_NANOS + jitter, this::retryPendingRepairsPeriodically);

@@ -32,6 +32,7 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
     private final CorruptRecords corruptRecords;
     private final NodeId peer;
     private int pendingWrites;
+    private boolean isLost;
     private long transferredBytes;
 
     KeyRepair(RepairContext repairContext, Key key, NodeId peer, Consumer<Outcome> listener) {
@@ -62,21 +63,29 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
         if (hasEnded()) {
             return;
         }
-        if (!local.verified()) {
+        if (local.needsRecovery()) {
             corruptRecords.recoverRecord(key());
         }
+        // The peer has been damaged since it listed the key.
+        if (remote.isUndecided()
+                && remote.record().siblings().context().isEmpty()
+                && local instanceof RecordLookup.Missing) {
+            finish(Outcome.FAILED);
+            return;
+        }
+        ReplicatedRecord own = corruptRecords.recordOf(key(), local);
         Siblings merged;
         try {
-            merged = local.siblings().merge(remote.record().siblings());
+            merged = own.siblings().merge(remote.record().siblings());
         } catch (DivergedException _) {
             shard().recordEvent(Event.REPLICAS_DIVERGED);
             finish(Outcome.FAILED);
             return;
         }
-        int localReplicaCount =
-                local instanceof RecordLookup.Found found ? found.record().replicaCount() : 0;
-        int replicaCount = Math.max(1, Math.max(localReplicaCount, remote.record().replicaCount()));
-        boolean isLocalStale = isStale(local.siblings(), localReplicaCount, merged, replicaCount);
+        isLost = merged.isLost();
+        int replicaCount =
+                Math.max(1, Math.max(own.replicaCount(), remote.record().replicaCount()));
+        boolean isLocalStale = isStale(own.siblings(), own.replicaCount(), merged, replicaCount);
         boolean isRemoteStale =
                 isStale(
                         remote.record().siblings(),
@@ -116,6 +125,9 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
         if (state != ReplicaState.OK) {
             finish(Outcome.FAILED);
         } else if (pendingWrites == 0) {
+            if (isLost) {
+                corruptRecords.recoverRecord(key());
+            }
             finish(Outcome.REPAIRED);
         }
     }

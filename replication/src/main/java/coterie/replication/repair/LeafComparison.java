@@ -203,7 +203,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
                 if (found.record().replicaCount() < commonRecords.minReplicaCount()) {
                     yield null;
                 }
-                if (!found.record().verified()) {
+                if (found.needsRecovery()) {
                     corruptRecords.recoverRecord(key);
                 }
                 yield new Version(key, ExpectedVersion.of(key, found.record()).digest());

@@ -1,10 +1,14 @@
 package coterie.replication.repair;
 
+import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.RangeLosses;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.PeerShards;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -14,27 +18,57 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells every shard of every member to give up its lost keys and ranges. A member that does not
- * respond keeps them, and continues to report them.
+ * Tells every shard of every member to give up its lost keys, and then the metadata log to give up
+ * the lost ranges. A member that does not respond keeps its keys, and continues to report them.
  */
 public final class LossAcceptance extends Operation<LossAcceptance.Result> {
     public enum Result {
         NO_LOSS,
         ACCEPTED,
         /** The metadata log must accept the rest, which also affects tables, locks and feeds. */
-        STRONG_KEYS_REMAIN
+        STRONG_KEYS_REMAIN,
+        /** The metadata log has yet to learn of a loss, or has not committed its acceptance. */
+        RANGES_REMAIN
     }
 
     private final @Nullable String bucket;
     private int pendingCalls;
     private boolean hadLoss;
+    private boolean hasUnreportedLoss;
     private boolean hasLostStrongKeys;
     private boolean lacksStrongKeys;
 
     /**
      * @param bucket a bucket that is being dropped, or null for all losses
      */
-    public LossAcceptance(
+    public static void start(
+            ShardContext shard,
+            @Nullable String bucket,
+            long timeoutNanos,
+            Consumer<Result> listener) {
+        RangeLosses losses = shard.rings().metadata().losses();
+        if (bucket == null ? losses.lost().isEmpty() : !losses.mayAffect(bucket)) {
+            new LossAcceptance(shard, bucket, timeoutNanos, listener).askMembers();
+            return;
+        }
+        // The ranges come last, because their new epoch resets what members know of strong keys.
+        Command acceptRanges = new Command.AcceptLostRanges(shard.epoch(), bucket);
+        Consumer<Result> next =
+                result ->
+                        shard.propose(
+                                acceptRanges,
+                                timeoutNanos,
+                                proposal ->
+                                        listener.accept(
+                                                proposal instanceof ProposalResult.Committed
+                                                        ? result
+                                                        : Result.RANGES_REMAIN));
+        LossAcceptance acceptance = new LossAcceptance(shard, bucket, timeoutNanos, next);
+        acceptance.hadLoss = true;
+        acceptance.askMembers();
+    }
+
+    private LossAcceptance(
             ShardContext shard,
             @Nullable String bucket,
             long timeoutNanos,
@@ -43,7 +77,7 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
         this.bucket = bucket;
     }
 
-    public void start() {
+    private void askMembers() {
         armDeadline();
         List<NodeId> members =
                 shard().rings().metadata().membership().states().keySet().stream()
@@ -68,7 +102,12 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
                     lacksStrongKeys |= reply.lacksStrongKeys();
                     next.accept(reply.shardCount());
                 },
-                _ -> onMemberDone());
+                failure -> {
+                    PeerReply.Refused rejection = failure.rejection();
+                    hasUnreportedLoss |=
+                            rejection != null && rejection.reason() == PeerReply.Reason.DATA_LOST;
+                    onMemberDone();
+                });
     }
 
     private void onMemberDone() {
@@ -82,6 +121,9 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
      * Older releases do not report theirs.
      */
     private Result result() {
+        if (hasUnreportedLoss) {
+            return Result.RANGES_REMAIN;
+        }
         ClusterMetadata metadata = shard().rings().metadata();
         if (metadata.strong().isInUse()
                 && (hasLostStrongKeys

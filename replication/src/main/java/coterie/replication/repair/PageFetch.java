@@ -1,9 +1,9 @@
 package coterie.replication.repair;
 
+import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.DeliveryOperation;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
@@ -28,6 +28,7 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
     /** The budget cost of a record, in addition to its values. */
     private static final long RECORD_OVERHEAD_BYTES = 256;
 
+    private final CorruptRecords corruptRecords;
     private final CommonRecords commonRecords;
     private final int maxReplicaCount;
     private final @Nullable Key after;
@@ -45,12 +46,13 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
      * @param listener is called once, when the fetch ends
      */
     public PageFetch(
-            ShardContext shard,
+            RepairContext repairContext,
             CommonRecords commonRecords,
             int maxReplicaCount,
             @Nullable Key after,
             Consumer<PageFetch> listener) {
-        super(shard, TIMEOUT_NANOS, listener);
+        super(repairContext.shard(), TIMEOUT_NANOS, listener);
+        this.corruptRecords = repairContext.corruptRecords();
         this.commonRecords = commonRecords;
         this.maxReplicaCount = maxReplicaCount;
         this.after = after;
@@ -153,6 +155,9 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
 
     private void onMerged(RepairReply.RecordCopy fetched, boolean isStored) {
         if (isStored) {
+            if (fetched.record().siblings().isLost()) {
+                corruptRecords.recoverRecord(fetched.key());
+            }
             keyCount++;
             valueBytes += fetched.record().siblings().sizeBytes();
             costBytes += RECORD_OVERHEAD_BYTES + fetched.record().siblings().sizeBytes();

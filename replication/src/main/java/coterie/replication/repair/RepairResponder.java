@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.shard.CorruptKeys;
+import coterie.replication.quorum.replica.LegacyLossGuard;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -10,8 +10,6 @@ import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
-import coterie.ring.Replicas;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
@@ -19,6 +17,7 @@ import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
+import coterie.storage.merkle.VersionDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -71,7 +70,7 @@ public final class RepairResponder {
                     tombstoneCollector
                             .counterCompactor()
                             .serve(fold, reply -> shard.reply(from, reply));
-            case RepairRequest.IsWhole query -> serveIsWhole(from, query);
+            case RepairRequest.IsWhole query -> shard.reply(from, legacyGuard().replyTo(query));
             case RepairRequest.VerifiedWithAll query -> {
                 boolean allVerified =
                         antiEntropy.isVerifiedWithAll(query.partition(), query.withinMillis());
@@ -80,23 +79,6 @@ public final class RepairResponder {
             case RepairRequest.FetchRecords fetch -> transferSource.serveFetch(from, fetch);
             case RepairRequest.FindMissing find -> transferSource.serveFindMissing(from, find);
         }
-    }
-
-    /** A comparison copies no lost key, so the reply names them. Too many count as a lost range. */
-    private void serveIsWhole(NodeId from, RepairRequest.IsWhole query) {
-        List<Key> keys = repairContext.corruptRecords().keysIn(query.partition());
-        if (keys == null) {
-            reject(from, query, Reason.OVERLOADED);
-            return;
-        }
-        boolean fits = keys.size() < CorruptKeys.CAPACITY;
-        shard.reply(
-                from,
-                new RepairReply.Verified(
-                        query.id(),
-                        shard.epoch(),
-                        fits && shard.trust().isWhole(query.partition(), query.n()),
-                        fits ? keys : List.of()));
     }
 
     private void reject(NodeId from, RepairRequest<?> request, Reason reason) {
@@ -111,23 +93,18 @@ public final class RepairResponder {
         if (request.partition().value() >= shape.partitioner().partitions()) {
             return Reason.MISDIRECTED;
         }
+        if (!shard.trust().mayBeCompared(request.partition())) {
+            return Reason.NOT_READY;
+        }
         if (request instanceof RepairRequest.TreeNode
-                && isTakingOver(from, request.partition())
-                && repairContext.corruptRecords().mustKeep(request.partition())) {
+                && legacyGuard().refusesComparison(from, request.partition())) {
             return Reason.DATA_LOST;
         }
-
         return isValid(from, request) ? null : Reason.MISDIRECTED;
     }
 
-    /** Whether a ring change is moving some of this node's records to the peer. */
-    private boolean isTakingOver(NodeId peer, PartitionId partition) {
-        Replicas before = shard.placement().readReplicas(partition);
-        Replicas after = shard.placement().extraWriteReplicas(partition);
-        return shard.placement().isBuildingNewReplicas()
-                && after.position(peer) < before.position(peer)
-                && (after.position(shard.self()) > before.position(shard.self())
-                        || (!before.contains(peer) && shard.placement().isInOtherRegion(peer)));
+    private LegacyLossGuard legacyGuard() {
+        return repairContext.corruptRecords().legacyGuard();
     }
 
     private boolean isValid(NodeId from, RepairRequest<?> request) {
@@ -254,6 +231,12 @@ public final class RepairResponder {
                                     versions.add(ExpectedVersion.of(entry.key(), found.record()));
                                 } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
                                     repairContext.corruptRecords().recoverRecord(entry.key());
+                                    // No record has this digest, so the peer asks for the key.
+                                    if (shard.rings().sharesLosses()) {
+                                        versions.add(
+                                                new ExpectedVersion(
+                                                        entry.key(), VersionDigest.NONE));
+                                    }
                                 }
                             }
                             PeerReply reply =

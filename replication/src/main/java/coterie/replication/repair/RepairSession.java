@@ -230,7 +230,7 @@ public final class RepairSession {
 
     private void copyPage(@Nullable Key after) {
         new PageFetch(
-                        repairContext.shard(),
+                        repairContext,
                         commonRecords,
                         StoredRecord.MAX_REPLICA_COUNT,
                         after,

@@ -250,7 +250,8 @@ public final class ReplicaCountRaiser {
         List<Key> keys = new ArrayList<>();
         for (RangeEntry<RecordLookup> entry : page.entries()) {
             if (entry instanceof RangeEntry.Stored(Key key, RecordLookup lookup)
-                    && lookup.isLost()) {
+                    && lookup.isLost()
+                    && !lookup.siblings().isLost()) {
                 corruptRecords.recoverRecord(key);
             } else if (entry instanceof RangeEntry.Stored(Key key, RecordLookup.Found found)) {
                 entries.add(new Scan.Entry(key, found));
@@ -318,7 +319,7 @@ public final class ReplicaCountRaiser {
                 && pass.plan.epoch.equals(query.epoch())
                 && pass.plan.goal.change.checkId() == query.checkId()
                 && (pass.plan.goal.lowestN() == pass.plan.goal.n
-                        || !corruptRecords.mustKeep(query.bucket()));
+                        || !corruptRecords.legacyGuard().mustKeep(query.bucket()));
     }
 
     /** Adds, for each bucket, the partitions whose keys may still lack replicas. */

@@ -93,7 +93,7 @@ final class DeletedKeyCheck extends Operation<DeletedKeyCheck.Result> {
         boolean lastWriteWins =
                 shard().rings().bucketProperties(key.bucket()).conflict()
                         == Conflict.LAST_WRITE_WINS;
-        return !siblings.context().isEmpty()
+        return !siblings.hasNoWrite()
                 && siblings.visibleAt(shard().expiryCutoffMillis(), lastWriteWins).isAbsent();
     }
 

@@ -171,7 +171,7 @@ public sealed interface PrefixDelete {
                             case ReadOutcome.Read read -> requireNonNull(read.shortfall());
                             case Failure other -> other;
                         };
-                if (failure instanceof Failure.QuorumNotMet notMet && notMet.hasLostData()) {
+                if (failure instanceof Failure.QuorumNotMet notMet && notMet.mayHaveLostData()) {
                     readMinimum();
                     return;
                 }
@@ -195,7 +195,7 @@ public sealed interface PrefixDelete {
                                                 isPartial(read)
                                                         ? coverage.and(read.coverage())
                                                         : coverage);
-                                case Failure.QuorumNotMet failure when failure.hasLostData() ->
+                                case Failure.QuorumNotMet failure when failure.mayHaveLostData() ->
                                         deleteLostKey();
                                 case Failure failure -> listener.accept(new Failed(failure, false));
                             }

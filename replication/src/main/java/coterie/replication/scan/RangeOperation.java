@@ -185,7 +185,8 @@ public final class RangeOperation extends Operation<RangeOutcome> {
         }
         Consumer<Failure> onFailure =
                 failure -> {
-                    if (failure instanceof Failure.QuorumNotMet notMet && !notMet.hasLostData()) {
+                    if (failure instanceof Failure.QuorumNotMet notMet
+                            && !notMet.mayHaveLostData()) {
                         coverage = coverage.and(Coverage.despite(notMet, true));
                         read(key, onEntry);
                     } else {

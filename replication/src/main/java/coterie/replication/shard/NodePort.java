@@ -3,6 +3,8 @@ package coterie.replication.shard;
 import coterie.replication.api.Health;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,9 @@ public interface NodePort {
      * data directory is never restored from a backup.
      */
     @Nullable RollbackWitnesses rollbackWitnesses();
+
+    /** Proposes a command to the metadata log. The listener is called on the first shard. */
+    void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener);
 
     /** Reports the age of this node's oldest hint to all its shards. */
     void publishOldestHintAge();

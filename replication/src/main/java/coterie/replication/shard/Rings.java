@@ -35,6 +35,11 @@ public final class Rings {
         return isNewEpoch;
     }
 
+    /** Whether lost keys are records that spread, and lost ranges are in the metadata. */
+    public boolean sharesLosses() {
+        return metadata.supports(ClusterVersion.V0_8);
+    }
+
     public ClusterMetadata metadata() {
         return metadata;
     }

@@ -5,6 +5,8 @@ import coterie.replication.api.Health;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -63,7 +65,7 @@ public final class ShardContext {
         this.dependencies = dependencies;
         this.rings = rings;
         this.placement = new ReplicaPlacement(node.self(), rings);
-        this.trust = new ReplicaTrust(node, dependencies.engine(), rings, partitions);
+        this.trust = new ReplicaTrust(node, dependencies, rings, partitions);
         this.peers = new PeerMonitor(node, this);
         this.pauses = new PauseDetector(dependencies.environment(), dependencies.events());
         this.quarantine = new Quarantine(node, dependencies.environment());
@@ -143,6 +145,11 @@ public final class ShardContext {
     /** The requests to other nodes that await a reply. */
     public PendingCalls pendingCalls() {
         return pendingCalls;
+    }
+
+    /** See {@link NodePort#propose}. */
+    public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
+        node.propose(command, timeoutNanos, listener);
     }
 
     public ReplicaTrust trust() {

@@ -6,7 +6,6 @@ import coterie.replication.transport.message.PeerReply;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -74,10 +73,7 @@ public interface Tracer {
         public void recordReply(NodeId node, ReplicaState state) {
             Integer step = openSteps.remove(node);
             if (step != null) {
-                trace.recordResponse(
-                        step,
-                        state.name().toLowerCase(Locale.ROOT).replace('_', '-'),
-                        shard.environment().nanos());
+                trace.recordResponse(step, state.apiName(), shard.environment().nanos());
             }
         }
 

@@ -3,6 +3,7 @@ package coterie.replication.testkit;
 import coterie.replication.Node;
 import coterie.replication.api.Health;
 import coterie.replication.membership.DiskRegistry;
+import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
@@ -26,6 +27,7 @@ import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
+import coterie.ring.RingChangeResult;
 import coterie.storage.Merge;
 import coterie.storage.RecordLookup;
 import coterie.storage.ReplicatedRecord;
@@ -82,6 +84,7 @@ public final class ScriptedCluster {
     private StorageSettings storage =
             StorageSettings.defaults(1).withReserveBytes(0).withMaxHintBytes(1 << 20);
     private ClusterMetadata metadata;
+    private boolean hasLeader = true;
 
     /** Creates and starts the nodes, which are named n1, n2 and so on. */
     public ScriptedCluster(int nodes, int partitions) {
@@ -202,7 +205,25 @@ public final class ScriptedCluster {
         RunningNode running = new RunningNode(id(name));
         runningNodes.values().forEach(other -> other.node.peerListener().onConnected(id(name)));
         runningNodes.put(id(name), running);
+        running.node.decideProposalsWith(command -> decide(id(name), command));
         running.node.start();
+    }
+
+    /** Commits a node's own proposals at once, unless it is isolated or there is no leader. */
+    private ProposalResult decide(NodeId proposer, Command command) {
+        if (!hasLeader || isolated.contains(proposer)) {
+            return new ProposalResult.NotCommitted("there is no leader");
+        }
+        RingChangeResult.Rejected rejection = metadata.apply(command).rejection();
+        if (rejection != null) {
+            return new ProposalResult.Rejected(rejection);
+        }
+        applyMetadata(command);
+        return new ProposalResult.Committed(metadata);
+    }
+
+    public void setHasLeader(boolean hasLeader) {
+        this.hasLeader = hasLeader;
     }
 
     /**
@@ -437,6 +458,10 @@ public final class ScriptedCluster {
     public void allowTransfers() {
         runningNodes.values().forEach(running -> running.node.allowFetching(membership().epoch()));
         advanceMillis(1);
+    }
+
+    public ClusterMetadata metadata() {
+        return metadata;
     }
 
     public Membership membership() {

@@ -99,6 +99,7 @@ record Greeting(
             case V0_5 -> 0b11_1011;
             case V0_6 -> 0b111_1011;
             case V0_7 -> 0b1_0111_1011;
+            case V0_8 -> 0b11_0111_1011;
         };
     }
 

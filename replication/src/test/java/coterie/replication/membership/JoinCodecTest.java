@@ -83,7 +83,7 @@ class JoinCodecTest {
                                 + "00"
                                 + "00"
                                 + "010203"
-                                + "09");
+                                + "0a");
         assertThat(
                         HexFormat.of()
                                 .formatHex(

@@ -4,9 +4,10 @@ import static coterie.replication.ShardFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.LoneShard;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.LossAcceptance.Result;
-import coterie.replication.shard.ReplicaTrust.State;
+import coterie.replication.shard.Claim;
 import coterie.replication.transport.message.PeerReply.LossAccepted;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest.AcceptLoss;
@@ -23,11 +24,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Follows each field of {@link AcceptLoss} and {@link LossAccepted} to its effect. */
 class LossAcceptanceTest {
 
-    private final LoneShard n1 = new LoneShard(2);
+    private final LoneShard n1 = new LoneShard(2, ClusterVersion.V0_7);
     private final List<Result> results = new ArrayList<>();
 
     private void start(@Nullable String bucket) {
-        new LossAcceptance(n1.context, bucket, 2_000_000_000L, results::add).start();
+        LossAcceptance.start(n1.context, bucket, 2_000_000_000L, results::add);
         n1.settle();
     }
 
@@ -91,7 +92,7 @@ class LossAcceptanceTest {
 
         start("dropped");
 
-        assertThat(n1.context.trust().stateOf(partition, "dropped")).isEqualTo(State.WHOLE);
-        assertThat(n1.context.trust().stateOf(partition, "other")).isEqualTo(State.LOST);
+        assertThat(n1.context.trust().claimFor(partition, "dropped")).isEqualTo(Claim.COMPLETE);
+        assertThat(n1.context.trust().claimFor(partition, "other")).isEqualTo(Claim.LOST);
     }
 }

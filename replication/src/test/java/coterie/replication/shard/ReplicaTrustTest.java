@@ -25,7 +25,7 @@ class ReplicaTrustTest {
     private final ReplicaTrust trust = n1.context.trust();
 
     private boolean counts(Key read, int n, int r) {
-        return trust.countsForStrictRead(n1.partitionOf(read), read.bucket(), n, r);
+        return trust.evidenceFor(n1.partitionOf(read), read.bucket(), n, r).countsForStrictRead();
     }
 
     private PendingRepair comparisonWith(int position) {

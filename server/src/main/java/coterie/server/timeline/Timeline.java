@@ -121,10 +121,7 @@ public final class Timeline {
                     shards.stream()
                             .flatMap(shard -> shard.engine().hintBacklogs().stream())
                             .toList());
-            repair.observeRepairs(
-                    shards.stream()
-                            .flatMap(shard -> shard.engine().pendingRepairs().keySet().stream())
-                            .toList());
+            repair.observeRepairs(List.copyOf(node.repair().pendingRepairs()));
             repair.observeLosses(node.repair().scrubStatus().lost());
             states.writeDue();
         }

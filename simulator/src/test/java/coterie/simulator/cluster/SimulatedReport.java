@@ -8,10 +8,8 @@ import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
 import coterie.replication.safety.MemberSafety;
 import coterie.ring.NodeId;
-import coterie.storage.PendingRepair;
 import coterie.storage.StorageEngine;
 import coterie.storage.testkit.SimulatedShard;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,8 +45,6 @@ record SimulatedReport(
         Node node = process.node();
         List<StorageEngine> engines =
                 process.shards().stream().<StorageEngine>map(SimulatedShard::engine).toList();
-        List<PendingRepair> repairs = new ArrayList<>();
-        engines.forEach(engine -> repairs.addAll(engine.pendingRepairs().keySet()));
         return new SimulatedReport(
                 true,
                 node.healthOf(process.self()),
@@ -60,7 +56,7 @@ record SimulatedReport(
                 node.repair().scrubStatus().lost().count(),
                 0,
                 engines.stream().anyMatch(engine -> !engine.hintBacklogs().isEmpty()),
-                MemberSafety.unverifiedBy(process.self(), repairs),
+                MemberSafety.unverifiedBy(process.self(), node.repair().pendingRepairs()),
                 node.strongKeys().strongStatus(),
                 node.membersAwaitedForRollbackCheck().stream().map(NodeId::value).toList(),
                 ClockStatus.HEALTHY,

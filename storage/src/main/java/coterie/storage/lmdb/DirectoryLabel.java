@@ -43,7 +43,7 @@ record DirectoryLabel(
                     + " start the node with --join, so that the other members refill it";
 
     /** The newest format that this build reads. */
-    static final int LATEST_FORMAT = 8;
+    static final int LATEST_FORMAT = 9;
 
     /** The first format whose commit log may omit the values of a previous record. */
     static final int FORMAT_WITH_DELTAS = 4;

@@ -7,6 +7,8 @@ import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.PendingRingChange;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
@@ -17,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +48,7 @@ public record ClusterMetadata(
         SortedMap<String, Credential> credentials,
         LeaseMetadata lease,
         MemberDirectories directories,
+        RangeLosses losses,
         ClusterVersion version) {
 
     /** The maximum number of buckets with configured properties. */
@@ -80,6 +84,7 @@ public record ClusterMetadata(
                 new TreeMap<>(),
                 LeaseMetadata.DEFAULT,
                 MemberDirectories.NONE,
+                RangeLosses.NONE,
                 ClusterVersion.V0_1);
     }
 
@@ -99,6 +104,14 @@ public record ClusterMetadata(
         return buckets.getOrDefault(name, BucketProperties.DEFAULT);
     }
 
+    /** Every N that the buckets' keys may have. */
+    public SortedSet<Integer> replicaCounts() {
+        SortedSet<Integer> counts = new TreeSet<>(List.of(BucketProperties.DEFAULT.n()));
+        buckets.values()
+                .forEach(bucket -> counts.addAll(bucket.earlierN().with(bucket.n()).values()));
+        return counts;
+    }
+
     /** Whether the features and formats of a version may be used. */
     public boolean supports(ClusterVersion required) {
         return version.isAtLeast(required);
@@ -115,6 +128,7 @@ public record ClusterMetadata(
                 credentials,
                 lease,
                 directories,
+                losses,
                 version.max(minimum));
     }
 
@@ -168,11 +182,12 @@ public record ClusterMetadata(
             case Command.Identify identify -> setClusterId(identify.id());
             case Command.SetDisk set -> set(set);
             case Command.SetDirectory set -> set(set);
-            case Command.BeginEpoch _ ->
-                    with(membership.skipToEpoch(membership.epoch().next()), strong);
+            case Command.BeginEpoch _ -> beginEpoch();
             case Command.SetStrongCopies set ->
                     with(membership, strong.withReplicaCount(set.copies()));
             case Command.AcceptLoss accept -> acceptLoss(accept.at());
+            case Command.OnRanges onRanges ->
+                    supports(ClusterVersion.V0_8) ? applyToRanges(onRanges) : unchanged();
             case Command.RaiseFencingFloor raise ->
                     upgradedTo(ClusterVersion.V0_5)
                             .with(membership, strong.withFencingFloorAtLeast(raise.floor()));
@@ -207,6 +222,7 @@ public record ClusterMetadata(
                                 credentials,
                                 lease,
                                 directories,
+                                losses,
                                 version),
                         null);
     }
@@ -247,6 +263,7 @@ public record ClusterMetadata(
                         credentials,
                         newLease,
                         directories,
+                        losses,
                         version)
                 .upgradedTo(ClusterVersion.V0_3);
     }
@@ -293,9 +310,57 @@ public record ClusterMetadata(
     }
 
     private CommandResult advanceRingChange(Command.Advance advance) {
-        boolean isDue =
-                membership.pendingChange() != null && advance.from().equals(membership.epoch());
-        return isDue ? with(membership.advance(), addresses) : unchanged();
+        PendingRingChange pending = membership.pendingChange();
+        if (pending == null || !advance.from().equals(membership.epoch())) {
+            return unchanged();
+        }
+        boolean isSwitch = pending.step() == PendingRingChange.Step.BEGIN && !pending.isCancelled();
+        return with(isSwitch ? losses.afterGivingUp(pending.deadMembers(), this) : losses)
+                .with(membership.advance(), addresses);
+    }
+
+    private CommandResult beginEpoch() {
+        return with(membership.skipToEpoch(membership.epoch().next()), strong);
+    }
+
+    private CommandResult applyToRanges(Command.OnRanges command) {
+        return switch (command) {
+            case Command.Damaged damaged ->
+                    membership.states().containsKey(damaged.member()) && exist(damaged.partitions())
+                            ? with(losses.apply(damaged, this)).beginEpoch()
+                            : rejected(Reason.INVALID, "unknown member or partition in " + damaged);
+            case Command.Compared compared ->
+                    compared.at().equals(membership.epoch())
+                            ? new CommandResult(with(losses.apply(compared)), null)
+                            : unchanged();
+            case Command.Lost lost ->
+                    exist(lost.partitions())
+                            ? with(losses.apply(lost, this)).beginEpoch()
+                            : rejected(Reason.INVALID, "unknown partition in " + lost);
+            case Command.AcceptLostRanges accept ->
+                    accept.at().equals(membership.epoch())
+                            ? with(losses.apply(accept)).beginEpoch()
+                            : rejectedAsOutdated(accept.at());
+        };
+    }
+
+    private boolean exist(Set<PartitionId> partitions) {
+        int count = membership.ring().partitioner().partitions();
+        return partitions.stream().allMatch(partition -> partition.value() < count);
+    }
+
+    private ClusterMetadata with(RangeLosses next) {
+        return new ClusterMetadata(
+                membership,
+                addresses,
+                buckets,
+                id,
+                strong,
+                credentials,
+                lease,
+                directories,
+                next,
+                version);
     }
 
     private CommandResult set(Command.SetBucket command) {
@@ -451,19 +516,17 @@ public record ClusterMetadata(
         return with(after, strong.withDisk(member, disk));
     }
 
-    /**
-     * Checks the epoch, because a delayed command could accept a loss that the operator has not
-     * seen.
-     */
+    /** A delayed command could otherwise accept a loss that the operator has not seen. */
+    private CommandResult rejectedAsOutdated(Epoch expectedEpoch) {
+        return rejected(
+                Reason.CONFLICT,
+                "the epoch is %s, not %s; check the status again"
+                        .formatted(membership.epoch(), expectedEpoch));
+    }
+
     private CommandResult acceptLoss(Epoch expectedEpoch) {
         if (!expectedEpoch.equals(membership.epoch())) {
-            return rejected(
-                    Reason.CONFLICT,
-                    "the epoch is "
-                            + membership.epoch()
-                            + ", not "
-                            + expectedEpoch
-                            + "; check the status again");
+            return rejectedAsOutdated(expectedEpoch);
         }
         if (!strong.isInUse()) {
             return rejected(Reason.CONFLICT, "this cluster has never had strong keys");
@@ -493,6 +556,7 @@ public record ClusterMetadata(
                         credentials,
                         lease,
                         directories.apply(command),
+                        losses,
                         version),
                 null);
     }
@@ -539,6 +603,7 @@ public record ClusterMetadata(
                         next,
                         lease,
                         directories,
+                        losses,
                         version),
                 null);
     }
@@ -566,6 +631,7 @@ public record ClusterMetadata(
                         credentials,
                         lease,
                         directories.without(next.formerMembers()),
+                        losses.without(next.formerMembers()),
                         version),
                 null);
     }
@@ -581,6 +647,7 @@ public record ClusterMetadata(
                         credentials,
                         lease,
                         directories,
+                        losses,
                         version),
                 null);
     }
@@ -595,6 +662,7 @@ public record ClusterMetadata(
                 credentials,
                 lease,
                 directories,
+                losses,
                 version);
     }
 

@@ -29,10 +29,13 @@ public enum ClusterVersion {
     V0_6(8, 7),
 
     /** Adds changes of n and w that end by themselves. */
-    V0_7(9, 8);
+    V0_7(9, 8),
+
+    /** Adds lost keys as records, and lost ranges in the metadata. */
+    V0_8(10, 9);
 
     /** The version of this build. */
-    public static final ClusterVersion LATEST = V0_7;
+    public static final ClusterVersion LATEST = V0_8;
 
     private final int metadataFormat;
     private final int directoryFormat;

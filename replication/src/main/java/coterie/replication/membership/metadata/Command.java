@@ -5,6 +5,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
 import java.util.List;
 import java.util.Set;
@@ -225,6 +226,46 @@ public sealed interface Command {
      * @param at the epoch in which the operator saw the loss
      */
     record AcceptLoss(Epoch at) implements Command {}
+
+    /** A command about {@link RangeLosses}. It requires {@link ClusterVersion#V0_8}. */
+    sealed interface OnRanges extends Command {}
+
+    /**
+     * Reports that a member has lost records whose keys it does not know. It begins an epoch, which
+     * voids all comparisons and transfers.
+     */
+    record Damaged(NodeId member, Set<PartitionId> partitions, SingleCopies singleCopies)
+            implements OnRanges {
+
+        /** Whether the shard had records with N = 1. The ordinals are stored: append only. */
+        public enum SingleCopies {
+            NONE,
+            UNKNOWN,
+            SOME
+        }
+    }
+
+    /**
+     * Reports that a damaged member has compared the partitions with all their replicas.
+     *
+     * @param at the epoch of the comparisons; in another one, the command does nothing
+     */
+    record Compared(NodeId member, Set<PartitionId> partitions, Epoch at) implements OnRanges {}
+
+    /**
+     * Reports a range that was lost before version 0.8, and begins an epoch.
+     *
+     * @param exemptBuckets the hashes of the buckets that it does not affect, whatever their n
+     */
+    record Lost(Set<PartitionId> partitions, int n, Set<Long> exemptBuckets) implements OnRanges {}
+
+    /**
+     * Gives up lost ranges. It begins an epoch, so that no later request meets them.
+     *
+     * @param at the epoch in which the operator saw the loss
+     * @param bucket the only bucket to give them up for, or null
+     */
+    record AcceptLostRanges(Epoch at, @Nullable String bucket) implements OnRanges {}
 
     /**
      * Makes all locks issue fencing tokens above the floor. It requires {@link

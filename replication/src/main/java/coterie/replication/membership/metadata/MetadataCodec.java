@@ -59,6 +59,9 @@ public final class MetadataCodec {
     /** The same format adds the members' data directories at the end. */
     private static final int STATE_FORMAT_WITH_DIRECTORIES = 9;
 
+    /** Adds the damaged and lost ranges at the end. */
+    private static final int STATE_FORMAT_WITH_LOSSES = 10;
+
     public static final int COMMAND_FORMAT = 1;
 
     private static final int BEGIN = 1;
@@ -147,6 +150,9 @@ public final class MetadataCodec {
         if (format >= STATE_FORMAT_WITH_DIRECTORIES) {
             state.directories().encode(out);
         }
+        if (format >= STATE_FORMAT_WITH_LOSSES) {
+            RangeLossesCodec.put(out, state.losses());
+        }
         return out.toBytes();
     }
 
@@ -183,6 +189,9 @@ public final class MetadataCodec {
                             format < STATE_FORMAT_WITH_DIRECTORIES
                                     ? MemberDirectories.NONE
                                     : MemberDirectories.decode(in),
+                            format < STATE_FORMAT_WITH_LOSSES
+                                    ? RangeLosses.NONE
+                                    : RangeLossesCodec.read(in),
                             ClusterVersion.ofMetadataFormat(format));
             checkEnd(in);
             return state;
@@ -275,6 +284,7 @@ public final class MetadataCodec {
                 out.u8(SET_STRONG_REPLICA_COUNT);
                 out.u8(set.copies());
             }
+            case Command.OnRanges onRanges -> RangeLossesCodec.put(out, onRanges);
             case Command.BeginEpoch _ -> out.u8(BEGIN_EPOCH);
             case Command.AcceptLoss accept -> {
                 out.u8(ACCEPT_LOSS);
@@ -356,6 +366,10 @@ public final class MetadataCodec {
             case SET_DIRECTORY ->
                     new Command.SetDirectory(new NodeId(in.text()), in.u64(), in.u64(), in.u64());
             case SET_STRONG_REPLICA_COUNT -> new Command.SetStrongCopies(in.u8());
+            case RangeLossesCodec.DAMAGED -> RangeLossesCodec.readDamaged(in);
+            case RangeLossesCodec.COMPARED -> RangeLossesCodec.readCompared(in);
+            case RangeLossesCodec.LOST -> RangeLossesCodec.readLost(in);
+            case RangeLossesCodec.ACCEPT_LOST_RANGES -> RangeLossesCodec.readAcceptance(in);
             case BEGIN_EPOCH -> new Command.BeginEpoch();
             case ACCEPT_LOSS -> new Command.AcceptLoss(MembershipCodec.readEpoch(in));
             case RAISE_FENCING_FLOOR -> new Command.RaiseFencingFloor(in.varint());

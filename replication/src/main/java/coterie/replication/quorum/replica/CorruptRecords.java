@@ -3,17 +3,17 @@ package coterie.replication.quorum.replica;
 import coterie.replication.api.Losses;
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.shard.CorruptKeys;
-import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.RecordLookup;
+import coterie.storage.ReplicatedRecord;
+import coterie.storage.version.Siblings;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Recovers a shard's corrupt records from the other replicas, and remembers those that none has.
@@ -24,6 +24,7 @@ public final class CorruptRecords {
     private final DroppedHintRepair droppedHintRepair;
     private final CorruptKeys unrepaired;
     private final LostKeys lostKeys;
+    private final LegacyLossGuard legacyGuard;
 
     private final Set<Key> recoveringKeys = new TreeSet<>();
 
@@ -35,6 +36,7 @@ public final class CorruptRecords {
         this.droppedHintRepair = droppedHintRepair;
         this.unrepaired = new CorruptKeys(shard.environment(), this::checkAndRecover);
         this.lostKeys = new LostKeys(shard, this::recoverRecord);
+        this.legacyGuard = new LegacyLossGuard(shard, this, lostKeys);
     }
 
     /** The number of records that await recovery. Thread-safe. */
@@ -47,7 +49,7 @@ public final class CorruptRecords {
                 .read(
                         key,
                         lookup -> {
-                            if (lookup.verified()) {
+                            if (!lookup.needsRecovery()) {
                                 onWhole.run();
                             } else if (arePeersResponsive(shard.rings().partitionOf(key))) {
                                 recoverRecord(key);
@@ -55,13 +57,13 @@ public final class CorruptRecords {
                         });
     }
 
-    private boolean arePeersResponsive(PartitionId partition) {
+    boolean arePeersResponsive(PartitionId partition) {
         return shard.trust().peers(partition).stream().allMatch(shard::isResponsive);
     }
 
     /**
-     * Starts recovery of a corrupt or unverified local record, unless it is already running or too
-     * many recoveries are.
+     * Starts recovery of a corrupt, unverified or lost local record, unless it is already running
+     * or too many recoveries are.
      */
     public void recoverRecord(Key key) {
         boolean _ = track(key);
@@ -102,7 +104,7 @@ public final class CorruptRecords {
      * lost key is as complete as it can be, so its next write counts at once.
      */
     boolean checkRecord(Key key, RecordLookup lookup) {
-        if (lookup.verified()) {
+        if (!lookup.needsRecovery()) {
             return true;
         }
         if (lookup instanceof RecordLookup.Corrupt) {
@@ -112,7 +114,7 @@ public final class CorruptRecords {
         if (!wasLost || !lookup.isLost()) {
             recoverRecord(key);
         }
-        return wasLost;
+        return wasLost || lookup.verified();
     }
 
     /** Whether a recovery has found nothing on any replica. */
@@ -120,17 +122,26 @@ public final class CorruptRecords {
         return lostKeys.isConfirmed(key);
     }
 
-    /** The partition's lost and unrecovered keys, or null while a scan has yet to name them. */
-    public @Nullable List<Key> keysIn(PartitionId partition) {
-        return lostKeys.isSearching()
-                ? null
-                : keys().filter(key -> shard.rings().partitionOf(key).equals(partition))
-                        .distinct()
-                        .toList();
+    /** What other replicas should learn of a local record. */
+    public ReplicatedRecord recordOf(Key key, RecordLookup lookup) {
+        if (LostKeys.needsLostRecord(shard, lookup)) {
+            return LostKeys.lostRecord(shard, key);
+        }
+        return lookup instanceof RecordLookup.Found found
+                ? found.record().toReplicated()
+                : new ReplicatedRecord(Siblings.NONE, 0);
     }
 
-    private Stream<Key> keys() {
-        return Stream.concat(lostKeys.keys(), unrepaired.keys());
+    Stream<Key> recoveringKeys() {
+        return recoveringKeys.stream();
+    }
+
+    Stream<Key> unrepairedKeys() {
+        return unrepaired.keys();
+    }
+
+    public LegacyLossGuard legacyGuard() {
+        return legacyGuard;
     }
 
     /** The shard's lost keys and ranges. Thread-safe. */
@@ -146,30 +157,5 @@ public final class CorruptRecords {
     /** Begins to give up the lost keys. */
     public void acceptLoss() {
         lostKeys.accept();
-    }
-
-    /**
-     * Whether the partition must not move, because its next replica would report lost keys as
-     * absent. A loss that is about to be decided counts too: the transfer may have found it.
-     */
-    public boolean mustKeep(PartitionId partition) {
-        boolean isUndecided =
-                recoveringKeys.stream().map(shard.rings()::partitionOf).anyMatch(partition::equals)
-                        || (shard.trust().isDamaged(partition)
-                                && shard.placement().isBuildingNewReplicas());
-        return lostKeys.hasAnyIn(partition)
-                || shard.trust().isLost(partition)
-                || (isUndecided && arePeersResponsive(partition));
-    }
-
-    /** Whether a raise of the bucket's n must not end, for the same reason. */
-    public boolean mustKeep(String bucket) {
-        return lostKeys.isSearching()
-                || keys().count() >= CorruptKeys.CAPACITY
-                || keys().anyMatch(key -> key.bucket().equals(bucket))
-                || shard.trust().lostPartitions().stream()
-                        .anyMatch(partition ->
-                                shard.trust().stateOf(partition, bucket)
-                                        == ReplicaTrust.State.LOST);
     }
 }

@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tracks the corrupt records that no replica could restore. Each stays on disk as an empty
- * unverified record. A marker on its partition leads a scan to it after a restart.
+ * Knows the names of the corrupt records that no replica could restore. Each is stored as {@link
+ * Siblings#LOST}, and a marker on its partition leads a scan to it after a restart.
  */
 final class LostKeys {
     /** Further keys are found when these are resolved. Their reads fail all the same. */
@@ -43,6 +43,10 @@ final class LostKeys {
     private final Map<Key, Boolean> keys = new TreeMap<>();
 
     private final Set<PartitionId> toAccept = new TreeSet<>();
+
+    /** The partitions that are known to have no lost key of an older cluster version. */
+    private final Set<PartitionId> converted = new TreeSet<>();
+
     private boolean isScanning;
     private volatile Losses known = Losses.NONE;
 
@@ -51,12 +55,27 @@ final class LostKeys {
         this.recover = recover;
     }
 
+    /** Whether this is a corrupt record, or a lost key of a cluster version before 0.8. */
+    static boolean needsLostRecord(ShardContext shard, RecordLookup lookup) {
+        return lookup.isLost() && !lookup.siblings().isLost() && shard.rings().sharesLosses();
+    }
+
+    /** The key's own N is unknown, so the record goes where reads will look. */
+    static ReplicatedRecord lostRecord(ShardContext shard, Key key) {
+        return new ReplicatedRecord(
+                Siblings.LOST, shard.rings().bucketProperties(key.bucket()).n());
+    }
+
     boolean isConfirmed(Key key) {
         return keys.getOrDefault(key, false);
     }
 
     void confirm(Key key) {
         if (!isConfirmed(key)) {
+            if (shard.rings().sharesLosses()
+                    && !marked().contains(shard.rings().partitionOf(key))) {
+                converted.add(shard.rings().partitionOf(key));
+            }
             shard.trust().onKeyLost(key);
         }
         put(key, true);
@@ -75,8 +94,10 @@ final class LostKeys {
         }
     }
 
+    /** A scan also finds records that only await recovery, so its keys are not named yet. */
     private void publish() {
-        known = new Losses(keys.size(), Losses.names(keys.keySet()), List.of(), List.of());
+        List<Key> lost = keys.keySet().stream().filter(this::isConfirmed).toList();
+        known = new Losses(lost.size(), Losses.names(lost), List.of(), List.of());
     }
 
     /** Thread-safe. A marker counts as one key until the scan has found its keys. */
@@ -111,6 +132,15 @@ final class LostKeys {
         return marked().contains(partition) || partitionsOfKeys().contains(partition);
     }
 
+    /** Whether a lost key may still have the form of a cluster version before 0.8. */
+    boolean mayNeedConversion(PartitionId partition) {
+        return marked().contains(partition) && !converted.contains(partition);
+    }
+
+    boolean mayNeedConversion() {
+        return !converted.containsAll(marked());
+    }
+
     /** Notices the keys that were written since. It asks no peer about the others. */
     void review() {
         for (Key key : List.copyOf(keys.keySet())) {
@@ -118,15 +148,14 @@ final class LostKeys {
                     .read(
                             key,
                             lookup -> {
-                                if (lookup.verified()) {
+                                if (!lookup.needsRecovery()) {
                                     remove(key);
                                 } else if (!lookup.isLost() && isConfirmed(key)) {
                                     // No replica had more, so this must not wait for one that is
                                     // down.
                                     shard.engine().update(key, VERIFY, _ -> {});
                                 } else if (!lookup.isLost()) {
-                                    remove(key); // a scan also finds records that only await
-                                    // recovery
+                                    remove(key);
                                     recover.accept(key);
                                 }
                             });
@@ -145,7 +174,8 @@ final class LostKeys {
         Set<PartitionId> listed = partitionsOfKeys();
         for (PartitionId partition : marked()) {
             boolean needsNames = keys.size() < CAPACITY && !listed.contains(partition);
-            if (!isScanning && (needsNames || toAccept.contains(partition))) {
+            boolean converts = shard.rings().sharesLosses() && !converted.contains(partition);
+            if (!isScanning && (needsNames || converts || toAccept.contains(partition))) {
                 isScanning = true;
                 new Search(partition).start();
             }
@@ -157,6 +187,7 @@ final class LostKeys {
         private final PartitionId partition;
         private final boolean accepts;
         private final long markedAt;
+        private boolean converts = shard.rings().sharesLosses();
         private boolean hasLostKeys;
 
         Search(PartitionId partition) {
@@ -175,47 +206,64 @@ final class LostKeys {
 
         private void onPage(Page<Scan.Entry, Key> page, LongConsumer next) {
             long pauseNanos = shard.budget().spend(BackgroundBudget.readCostBytes(page));
-            List<Key> lost =
+            updateEach(
                     page.entries().stream()
                             .filter(entry ->
                                     entry.lookup() instanceof RecordLookup.Found found
                                             && found.isLost())
-                            .map(Scan.Entry::key)
-                            .toList();
-            if (accepts) {
-                acceptEach(lost.iterator(), () -> next.accept(pauseNanos));
-                return;
-            }
-            for (Key key : lost) {
-                hasLostKeys = true;
-                put(key, false);
-                recover.accept(key);
-            }
-            next.accept(pauseNanos);
+                            .iterator(),
+                    () -> next.accept(pauseNanos));
         }
 
-        private void acceptEach(Iterator<Key> lost, Runnable onDone) {
-            if (!lost.hasNext()) {
-                onDone.run();
-                return;
+        private void updateEach(Iterator<Scan.Entry> lost, Runnable onDone) {
+            while (lost.hasNext()) {
+                Scan.Entry entry = lost.next();
+                if (accepts || needsLostRecord(shard, entry.lookup())) {
+                    update(entry.key(), () -> updateEach(lost, onDone));
+                    return;
+                }
+                list(entry.key());
             }
-            Key key = lost.next();
+            onDone.run();
+        }
+
+        private void update(Key key, Runnable onDone) {
+            ReplicatedRecord lost = lostRecord(shard, key);
+            Merge giveUp =
+                    shard.rings().sharesLosses()
+                            ? new Merge(
+                                    new ReplicatedRecord(Siblings.GIVEN_UP, lost.replicaCount()),
+                                    true)
+                            : VERIFY;
             shard.engine()
                     .update(
                             key,
-                            VERIFY,
+                            accepts ? giveUp : new Merge(lost, false),
                             outcome -> {
-                                if (outcome instanceof UpdateOutcome.Durable) {
+                                boolean isDurable = outcome instanceof UpdateOutcome.Durable;
+                                converts &= isDurable;
+                                if (accepts && isDurable) {
                                     remove(key);
                                 } else {
-                                    hasLostKeys = true;
+                                    list(key);
                                 }
-                                acceptEach(lost, onDone);
+                                onDone.run();
                             });
+        }
+
+        private void list(Key key) {
+            hasLostKeys = true;
+            if (!isConfirmed(key)) {
+                put(key, false);
+                recover.accept(key);
+            }
         }
 
         private void finish() {
             isScanning = false;
+            if (converts) {
+                converted.add(partition);
+            }
             if (hasLostKeys) {
                 scanNext();
             } else {

@@ -33,7 +33,8 @@ import java.util.function.Consumer;
  * were current, and no node knew more (the double collect of Afek et al., "Atomic Snapshots of
  * Shared Memory", JACM 1993).
  *
- * <p>If no replica has anything, the key is lost, and its record stays empty and unverified.
+ * <p>A corrupt record becomes {@link Siblings#LOST} at once. That needs nobody's reply, because it
+ * loses to every write. If no replica has anything else, the key is lost.
  *
  * <p>The replica runs this itself, and replaces the corrupt record with a new one before it sends
  * requests. So no late or duplicate message can mark a record as verified that has been corrupted
@@ -93,7 +94,21 @@ final class RecordRecovery extends Operation<Boolean> {
 
     void start() {
         armDeadline();
-        storeMerged(false, this::queryPeers);
+        shard().engine()
+                .read(
+                        key,
+                        local -> {
+                            markIfLost(local);
+                            storeMerged(false, this::queryPeers);
+                        });
+    }
+
+    private void markIfLost(RecordLookup local) {
+        if (LostKeys.needsLostRecord(shard(), local)) {
+            ReplicatedRecord lost = LostKeys.lostRecord(shard(), key);
+            merged = merged.merge(lost.siblings());
+            replicaCount = Math.max(replicaCount, lost.replicaCount());
+        }
     }
 
     private void queryPeers() {
@@ -131,11 +146,7 @@ final class RecordRecovery extends Operation<Boolean> {
         }
         if (replies.equals(previousReplies)
                 || replies.values().stream().allMatch(PeerRecord::verified)) {
-            if (merged.context().isEmpty()) {
-                shard().engine().read(key, this::decide);
-            } else {
-                storeMerged(true, this::onVerified);
-            }
+            shard().engine().read(key, this::decide);
         } else {
             previousReplies = replies;
             replies = new TreeMap<>();
@@ -147,11 +158,17 @@ final class RecordRecovery extends Operation<Boolean> {
         if (hasEnded()) {
             return;
         }
-        if (local.isLost()) {
+        markIfLost(local);
+        if (local instanceof RecordLookup.Missing) {
+            onVerified(); // it has been handed over
+        } else if (!local.isLost() || !merged.hasNoWrite()) {
+            storeMerged(true, this::onVerified);
+        } else {
+            if (!local.verified() && shard().rings().sharesLosses()) {
+                storeMerged(true, () -> {}); // so that the next write counts at once
+            }
             onDecided.accept(true);
             finish(false);
-        } else {
-            storeMerged(true, this::onVerified);
         }
     }
 

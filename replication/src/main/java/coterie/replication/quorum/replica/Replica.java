@@ -4,8 +4,8 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
+import coterie.replication.shard.Claim;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
@@ -19,7 +19,6 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Change;
-import coterie.storage.KeyRange;
 import coterie.storage.Listing;
 import coterie.storage.Merge;
 import coterie.storage.MergeDelta;
@@ -38,6 +37,7 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Stores this node's replicas of one shard's keys, and serves other nodes' requests for them. */
@@ -88,54 +88,42 @@ public final class Replica {
     }
 
     private PeerReply.ReadReply readReply(PeerRequest.Read request, RecordLookup lookup) {
-        int replicaCount =
-                lookup instanceof RecordLookup.Found found ? found.record().replicaCount() : 0;
-        boolean verified =
-                corruptRecords.checkRecord(request.key(), lookup)
-                        && shard.trust()
-                                .countsForStrictRead(
-                                        shard.rings().partitionOf(request.key()),
-                                        request.key().bucket(),
-                                        request.n(),
-                                        request.r());
+        Key key = request.key();
+        Claim.Evidence evidence =
+                shard.trust()
+                        .evidenceFor(
+                                shard.rings().partitionOf(key),
+                                key.bucket(),
+                                request.n(),
+                                request.r());
+        ReplicatedRecord record = corruptRecords.recordOf(key, lookup);
+        Claim claim = record.siblings().hasNoWrite() ? evidence.claim() : Claim.COMPLETE;
         PeerReply.ReadReply reply =
                 new PeerReply.ReadReply(
                         request.id(),
                         shard.epoch(),
-                        new ReplicatedRecord(
-                                request.onlyMarkers()
-                                        ? lookup.siblings().onlyExpiryMarkers()
-                                        : lookup.siblings(),
-                                replicaCount),
-                        verified,
+                        request.onlyMarkers()
+                                ? new ReplicatedRecord(
+                                        record.siblings().onlyExpiryMarkers(),
+                                        record.replicaCount())
+                                : record,
+                        corruptRecords.checkRecord(key, lookup) && evidence.countsForStrictRead(),
                         false,
-                        lookup.isLost() || isInLostRange(request, lookup));
+                        lookup.isLost() || claim == Claim.LOST,
+                        claim == Claim.UNDECIDED && shard.rings().sharesLosses());
         VersionDigest knownDigest = request.knownDigest();
         return knownDigest != null && knownDigest.equals(reply.record().digest(request.key()))
                 ? reply.asDigestMatch()
                 : reply;
     }
 
-    private boolean isInLostRange(PeerRequest.Read request, RecordLookup lookup) {
-        return lookup.siblings().context().isEmpty()
-                && shard.trust()
-                                .stateOf(
-                                        shard.rings().partitionOf(request.key()),
-                                        request.key().bucket(),
-                                        request.n())
-                        == ReplicaTrust.State.LOST;
-    }
-
     /** A page of a damaged or lost range could omit keys silently. */
-    private boolean rejectIfLost(
-            NodeId from, PeerRequest<?> request, PartitionId partition, String bucket, int n) {
-        ReplicaTrust.State state = shard.trust().stateOf(partition, bucket, n);
-        if (state.mayBeLost()) {
-            Reason reason =
-                    state == ReplicaTrust.State.LOST ? Reason.DATA_LOST : Reason.STORAGE_FAILED;
+    private boolean rejectIfLost(NodeId from, PeerRequest<?> request, Claim claim) {
+        if (claim.mayBeLost()) {
+            Reason reason = claim == Claim.LOST ? Reason.DATA_LOST : Reason.STORAGE_FAILED;
             shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
         }
-        return state.mayBeLost();
+        return claim.mayBeLost();
     }
 
     public void storeReplicatedWrite(NodeId from, WriteRequest.Replicate request) {
@@ -277,10 +265,10 @@ public final class Replica {
                         });
     }
 
-    /** A write may be the first to find that the local record is corrupt. */
+    /** A write may be the first to find that the local record is corrupt, or bring a lost one. */
     public void onWritten(Key key, UpdateOutcome outcome) {
         if (outcome instanceof UpdateOutcome.Durable(Change.Store store)
-                && !store.record().verified()) {
+                && new RecordLookup.Found(store.record()).needsRecovery()) {
             corruptRecords.recoverRecord(key);
         }
     }
@@ -300,7 +288,15 @@ public final class Replica {
         Quorum readQuorum =
                 QuorumSpec.ofListing(bucket, bucket.r(), bucket.kind())
                         .resolve(shard.placement().listSize(bucket.kind()));
-        if (rejectIfLost(from, request, request.partition(), request.bucket(), readQuorum.n())) {
+        Supplier<Claim.Evidence> evidence =
+                () ->
+                        shard.trust()
+                                .evidenceFor(
+                                        request.partition(),
+                                        request.bucket(),
+                                        readQuorum.n(),
+                                        readQuorum.required());
+        if (rejectIfLost(from, request, evidence.get().claim())) {
             return;
         }
         Listing listing =
@@ -328,24 +324,18 @@ public final class Replica {
                                                         shard.epoch(),
                                                         page.entries(),
                                                         page.resumeAfter(),
-                                                        shard.trust()
-                                                                .countsForStrictRead(
-                                                                        request.partition(),
-                                                                        request.bucket(),
-                                                                        readQuorum.n(),
-                                                                        readQuorum.required()))));
+                                                        evidence.get().countsForStrictRead())));
     }
 
     /** Serves one page of a range read. */
     public void serveRangeRead(NodeId from, ReadRange request) {
-        KeyRange keys = request.fetch().keys();
-        if (rejectIfLost(from, request, keys.partition(), keys.bucket(), request.fetch().n())) {
+        if (rejectIfLost(from, request, evidenceFor(request.fetch()).claim())) {
             return;
         }
         shard.budget().recordPeerRequest();
         // Checks before and after the scan, because a repair may finish or a ring change may drop
         // data in between.
-        boolean wasVerifiedBeforeScan = countsForQuorum(request.fetch());
+        boolean wasVerifiedBeforeScan = evidenceFor(request.fetch()).countsForStrictRead();
         Epoch epoch = shard.epoch();
         Consumer<@Nullable Page<RangeEntry<RecordLookup>, Key>> respond =
                 page -> {
@@ -359,16 +349,17 @@ public final class Replica {
                                 rangeReply(
                                         request,
                                         page,
-                                        wasVerifiedBeforeScan && countsForQuorum(request.fetch())));
+                                        wasVerifiedBeforeScan
+                                                && evidenceFor(request.fetch())
+                                                        .countsForStrictRead()));
                     }
                 };
         shard.engine().scan(request.fetch().recordScan(), respond);
     }
 
-    private boolean countsForQuorum(RangeFetch fetch) {
+    private Claim.Evidence evidenceFor(RangeFetch fetch) {
         return shard.trust()
-                .countsForStrictRead(
-                        fetch.keys().partition(), fetch.keys().bucket(), fetch.n(), fetch.r());
+                .evidenceFor(fetch.keys().partition(), fetch.keys().bucket(), fetch.n(), fetch.r());
     }
 
     private PeerReply rangeReply(
@@ -384,7 +375,7 @@ public final class Replica {
     }
 
     private static RangeRow toRow(Key key, RecordLookup record, boolean withValues) {
-        if (!record.verified()) {
+        if (record.needsRecovery()) {
             return RangeRow.requiringSingleKeyRead(key);
         }
         Siblings siblings = record.siblings();

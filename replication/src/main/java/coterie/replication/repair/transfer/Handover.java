@@ -23,9 +23,7 @@ import java.util.function.LongConsumer;
  * node's position in the preference list. It ensures that all their replicas have them, and then
  * drops them if requested.
  *
- * <p>An unreadable record stays, because its replicas are unknown and it counts in no quorum. An
- * unverified replacement for such a record also stays. Its N is unknown, and without it the node
- * would not know that it has lost data.
+ * <p>A corrupt or unverified record is recovered first, because its N is unknown.
  */
 final class Handover {
 
@@ -88,7 +86,7 @@ final class Handover {
      * @param listener receives whether the handover is complete
      */
     void attempt(Consumer<Boolean> listener) {
-        if (!shouldDrop && corruptRecords.mustKeep(partition)) {
+        if (!shouldDrop && corruptRecords.legacyGuard().mustKeep(partition)) {
             listener.accept(false);
             return;
         }
@@ -148,13 +146,15 @@ final class Handover {
             if (entry.lookup() instanceof RecordLookup.Found(StoredRecord record)
                     && record.replicaCount() <= position) {
                 if (shouldDrop && !record.verified()) {
-                    // A lost key stays, but has no value that could return after a purge.
-                    hasUnverifiedRecords |=
-                            !(entry.lookup().isLost() && corruptRecords.isKnownLost(entry.key()));
+                    hasUnverifiedRecords |= !corruptRecords.legacyGuard().staysBehind(entry);
                     corruptRecords.recoverRecord(entry.key());
                 } else {
                     surplus.add(new PageHandover.SurplusRecord(entry.key(), record));
                 }
+            } else if (entry.lookup() instanceof RecordLookup.Corrupt
+                    && shard.rings().sharesLosses()) {
+                hasUnverifiedRecords = true;
+                corruptRecords.recoverRecord(entry.key());
             }
         }
         long waitNanos = shard.budget().spend(BackgroundBudget.readCostBytes(page));

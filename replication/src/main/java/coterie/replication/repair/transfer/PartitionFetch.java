@@ -148,7 +148,7 @@ final class PartitionFetch {
         CommonRecords records = new CommonRecords(partition(), from, incoming.position() + 1);
         int maxReplicaCount = Math.min(incoming.previousPosition(), StoredRecord.MAX_REPLICA_COUNT);
         new PageFetch(
-                        shard,
+                        repairContext,
                         records,
                         maxReplicaCount,
                         resumeAfter,

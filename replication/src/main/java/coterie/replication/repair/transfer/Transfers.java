@@ -116,9 +116,7 @@ public final class Transfers {
 
     private List<NodeId> deadMembers() {
         PendingRingChange change = shard.rings().metadata().membership().pendingChange();
-        return change != null && change.change().treatsDepartingAsDead()
-                ? change.change().departingMembers()
-                : List.of();
+        return change == null ? List.of() : change.deadMembers();
     }
 
     private void startFetchesIfAllowed() {

@@ -48,8 +48,10 @@ public sealed interface PeerReply extends Message
      * @param verified whether a strict read may count this reply
      * @param matchesDigest whether the record matches {@link PeerRequest.Read#knownDigest}, in
      *     which case an empty record is sent instead
-     * @param isLost whether the record is empty, and corruption may be the reason. Older nodes
+     * @param isLost whether the record has no write, and corruption may be the reason. Older nodes
      *     neither set nor read this flag
+     * @param isUndecided whether the record is empty, and only another replica can tell whether
+     *     corruption is the reason. From cluster version 0.8
      */
     record ReadReply(
             long id,
@@ -57,22 +59,30 @@ public sealed interface PeerReply extends Message
             ReplicatedRecord record,
             boolean verified,
             boolean matchesDigest,
-            boolean isLost)
+            boolean isLost,
+            boolean isUndecided)
             implements PeerReply {
 
         private static final int VERIFIED = 1;
         private static final int MATCHES_DIGEST = 2;
         private static final int LOST = 4;
+        private static final int UNDECIDED = 8;
 
         /** Creates a reply that includes the record. */
         public ReadReply(long id, Epoch epoch, ReplicatedRecord record, boolean verified) {
-            this(id, epoch, record, verified, false, false);
+            this(id, epoch, record, verified, false, false, false);
         }
 
         /** Returns a copy without the record, for a requester that already has it. */
         public ReadReply asDigestMatch() {
             return new ReadReply(
-                    id, epoch, new ReplicatedRecord(Siblings.NONE, 0), verified, true, isLost);
+                    id,
+                    epoch,
+                    new ReplicatedRecord(Siblings.NONE, 0),
+                    verified,
+                    true,
+                    isLost,
+                    isUndecided);
         }
 
         @Override
@@ -80,7 +90,8 @@ public sealed interface PeerReply extends Message
             out.u8(
                     (verified ? VERIFIED : 0)
                             | (matchesDigest ? MATCHES_DIGEST : 0)
-                            | (isLost ? LOST : 0));
+                            | (isLost ? LOST : 0)
+                            | (isUndecided ? UNDECIDED : 0));
             out.u8(record.replicaCount());
             VersionCodec.encode(out, record.siblings());
         }
@@ -96,7 +107,8 @@ public sealed interface PeerReply extends Message
                     new ReplicatedRecord(VersionCodec.decodeSiblings(in), replicaCount),
                     (flags & VERIFIED) != 0,
                     (flags & MATCHES_DIGEST) != 0,
-                    (flags & LOST) != 0);
+                    (flags & LOST) != 0,
+                    (flags & UNDECIDED) != 0);
         }
     }
 

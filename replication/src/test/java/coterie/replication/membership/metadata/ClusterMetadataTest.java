@@ -11,6 +11,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
@@ -21,6 +22,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -58,7 +60,27 @@ class ClusterMetadataTest {
                 int nodeNumber = 1 + random.nextInt(8);
                 Member member =
                         new Member(id(nodeNumber), "zone " + nodeNumber % 3, random.nextInt(3));
-                return switch (random.nextInt(19)) {
+                Set<PartitionId> partitions =
+                        Set.of(PartitionId.of(0), PartitionId.of(1 + random.nextInt(8)));
+                return switch (random.nextInt(25)) {
+                    case 19 ->
+                            new Command.Upgrade(
+                                    ClusterVersion.LATEST, new Epoch(1 + random.nextInt(2)));
+                    case 20, 21 ->
+                            new Command.Damaged(
+                                    id(1 + nodeNumber % 4),
+                                    partitions,
+                                    Command.Damaged.SingleCopies.values()[random.nextInt(3)]);
+                    case 22 ->
+                            new Command.Compared(
+                                    id(nodeNumber), partitions, new Epoch(1 + random.nextInt(9)));
+                    case 23 ->
+                            new Command.Lost(
+                                    partitions, nodeNumber % 3 + 1, Set.of(random.nextLong()));
+                    case 24 ->
+                            new Command.AcceptLostRanges(
+                                    new Epoch(1 + random.nextInt(9)),
+                                    random.nextBoolean() ? null : "b" + nodeNumber);
                     case 18 -> new Command.BeginEpoch();
                     case 17 -> new Command.RaiseFencingFloor(random.nextLong(1L << 53));
                     case 14 -> new Command.Identify(new ClusterId("00000000000000a" + nodeNumber));
@@ -278,8 +300,8 @@ class ClusterMetadataTest {
     @Test
     void newerFormatsAreRejected() {
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {10}))
-                .withMessageContaining("format 10");
+                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {11}))
+                .withMessageContaining("format 11");
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> MetadataCodec.decodeCommand(new byte[] {1, 99}))
                 .withMessageContaining("99");

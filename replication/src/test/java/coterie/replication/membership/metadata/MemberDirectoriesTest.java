@@ -17,7 +17,7 @@ class MemberDirectoriesTest {
             ClusterMetadata.initial(
                     Ring.initial(List.of(Member.of(new NodeId("n1")), new Member(N2, "a", 0)), 8));
 
-    private ClusterMetadata metadata = INITIAL.upgradedTo(ClusterVersion.LATEST);
+    private ClusterMetadata metadata = INITIAL.upgradedTo(ClusterVersion.V0_7);
 
     private void register(long directory, long replaces) {
         metadata = metadata.apply(new Command.SetDirectory(N2, directory, replaces, 9)).state();

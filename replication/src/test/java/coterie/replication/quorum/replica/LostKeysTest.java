@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.LoneShard;
 import coterie.replication.ShardFixture;
 import coterie.replication.api.Losses;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
@@ -22,19 +23,31 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests when a corrupt record counts as recovered or lost, and how long its loss is remembered. */
+@ParameterizedClass
+@EnumSource(names = {"V0_7", "V0_8"})
 class LostKeysTest {
 
     private static final NodeId N3 = new NodeId("n3");
     private static final Key KEY = ShardFixture.key(0);
 
-    private final LoneShard n1 = new LoneShard(3);
-    private final PartitionId partition = n1.partitionOf(KEY);
-    private final PendingRepair marker = LossMarker.KEYS.in(partition);
-    private CorruptRecords tracker = n1.fixture.n1().corruptRecords();
+    private final LoneShard n1;
+    private final PartitionId partition;
+    private final PendingRepair marker;
+    private final boolean keepsLossesInPlace;
+    private CorruptRecords tracker;
+
+    LostKeysTest(ClusterVersion version) {
+        n1 = new LoneShard(3, version);
+        partition = n1.partitionOf(KEY);
+        marker = LossMarker.KEYS.in(partition);
+        keepsLossesInPlace = version == ClusterVersion.V0_7;
+        tracker = n1.fixture.n1().corruptRecords();
+    }
 
     @BeforeEach
     void findACorruptRecord() {
@@ -57,6 +70,7 @@ class LostKeysTest {
                                 epoch,
                                 new ReplicatedRecord(siblings, 3),
                                 isVerified,
+                                false,
                                 false,
                                 false));
     }
@@ -127,11 +141,11 @@ class LostKeysTest {
     }
 
     @Test
-    void partitionMustStayWhileARecoveryCanDecide() {
-        assertThat(tracker.mustKeep(partition)).isTrue();
+    void beforeTheUpgradeAPartitionMustStayWhileARecoveryCanDecide() {
+        assertThat(tracker.legacyGuard().mustKeep(partition)).isEqualTo(keepsLossesInPlace);
 
         n1.shard.onDisconnected(N3);
-        assertThat(tracker.mustKeep(partition)).isFalse();
+        assertThat(tracker.legacyGuard().mustKeep(partition)).isFalse();
     }
 
     @Test
@@ -148,7 +162,7 @@ class LostKeysTest {
         noPeerHasTheKey();
         awaitRetry();
         assertThat(n1.pendingRepairs()).isEmpty();
-        assertThat(tracker.mustKeep(partition)).isTrue();
+        assertThat(tracker.legacyGuard().mustKeep(partition)).isEqualTo(keepsLossesInPlace);
 
         review();
         assertThat(n1.pendingRepairs()).containsExactly(marker);
@@ -159,11 +173,12 @@ class LostKeysTest {
         noPeerHasTheKey();
         tracker = n1.fixture.n1().corruptRecords();
         assertThat(tracker.losses().keyCount()).isOne();
-        assertThat(tracker.mustKeep(partition)).isTrue();
+        assertThat(tracker.legacyGuard().mustKeep(partition)).isTrue();
 
         review();
-        assertUndecided();
-        assertThat(tracker.losses().keys()).containsExactly(KEY.toString());
+        assertThat(tracker.isKnownLost(KEY)).isFalse();
+        assertThat(tracker.losses().keys()).isEmpty();
+        assertThat(tracker.losses().keyCount()).isOne();
         assertThat(n1.pendingRepairs()).containsExactly(marker);
 
         reply(N2, siblingsWithCounter(1), true);
@@ -240,7 +255,7 @@ class LostKeysTest {
 
         awaitRetry();
         List.of(N2, N3).forEach(peer -> reply(peer, siblingsWithCounter(1), true));
-        assertThat(tracker.mustKeep(partition)).isFalse();
+        assertThat(tracker.legacyGuard().mustKeep(partition)).isFalse();
         awaitRetry();
         assertThat(tracker.unrepairedCount()).isZero();
     }

@@ -251,7 +251,8 @@ final class MessageExamples {
                             new ReplicatedRecord(siblings(random), random.nextInt(10)),
                             random.nextBoolean(),
                             random.nextBoolean(),
-                            random.nextBoolean());
+                            random.nextBoolean(),
+                            false);
             case 1 ->
                     new PeerReply.Stored(
                             id, epoch, id % 2 == 0 ? null : new PositionReport(epoch, id, 8, 9));

@@ -299,6 +299,10 @@ class MessageLayoutTest {
         assertLayout(
                 new RepairReply.Verified(ID, EPOCH, true, List.of(KEY)),
                 "94" + HEADER + "0301" + KEY_BYTES);
+        ReplicatedRecord lost = new ReplicatedRecord(Siblings.LOST, 3);
+        assertLayout(
+                new PeerReply.ReadReply(ID, EPOCH, lost, false, false, true, true),
+                "81" + HEADER + "0c03" + "01000000004c4f535402" + "010000" + "00" + "00");
         assertLayout(new RepairRequest.IsWhole(ID, EPOCH, partition, 2), "1f" + HEADER + "003f02");
         assertLayout(
                 new PeerReply.LossAccepted(ID, EPOCH, 3, true, false, true),
@@ -554,7 +558,8 @@ class MessageLayoutTest {
                         ReplicaState.FAILED,
                         ReplicaState.PENDING,
                         ReplicaState.NO_LEASE,
-                        ReplicaState.DATA_LOST);
+                        ReplicaState.DATA_LOST,
+                        ReplicaState.UNDECIDED);
         assertThat(Rumour.State.values())
                 .containsExactly(Rumour.State.ALIVE, Rumour.State.SUSPECT, Rumour.State.DEAD);
         assertThat(Outcome.values()).containsExactly(Outcome.NOTHING_DONE, Outcome.UNKNOWN);

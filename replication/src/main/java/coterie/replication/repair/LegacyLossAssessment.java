@@ -2,7 +2,7 @@ package coterie.replication.repair;
 
 import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.Operation;
-import coterie.replication.shard.ReplicaTrust;
+import coterie.replication.shard.ReplicaPlacement;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairRequest;
@@ -17,27 +17,30 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out what a damaged partition has lost, after it has been compared with the other replicas.
- * Keys with some N are restored if one of the first N replicas is whole. The result is the largest
- * N in use for which none is, 0 if there is no such N, or null if a replica has not responded.
+ * Before cluster version 0.8, finds out what a damaged partition has lost, after it has been
+ * compared with the other replicas. Keys with some N are restored if one of the first N replicas is
+ * whole. The result is the largest N in use for which none is, 0 if there is no such N, or null if
+ * a replica has not responded.
  */
-final class LossAssessment extends Operation<@Nullable Integer> {
+final class LegacyLossAssessment extends Operation<@Nullable Integer> {
     private final CorruptRecords corruptRecords;
     private final PartitionId partition;
     private final Replicas replicas;
     private final Iterator<Integer> replicaCounts;
     private int lostN;
 
-    LossAssessment(ShardContext shard, CorruptRecords corruptRecords, PartitionId partition) {
+    private LegacyLossAssessment(
+            ShardContext shard, CorruptRecords corruptRecords, PartitionId partition) {
         super(
                 shard,
                 AntiEntropy.RETRY_NANOS,
                 n -> {
                     if (n != null) {
-                        shard.trust().onAssessed(partition, n);
+                        shard.trust().legacyMarkers().onAssessed(partition, n);
                     }
                 });
         this.corruptRecords = corruptRecords;
@@ -45,14 +48,31 @@ final class LossAssessment extends Operation<@Nullable Integer> {
         this.replicas = shard.placement().readReplicas(partition);
         // Only the storage knows whether there were single copies.
         this.replicaCounts =
-                ReplicaTrust.replicaCounts(shard.rings().metadata()).stream()
+                shard.rings().metadata().replicaCounts().stream()
                         .filter(n ->
                                 replicas.contains(shard.self(), n)
                                         && (n > 1 || replicas.nodes(n).size() > 1))
                         .iterator();
     }
 
-    void start() {
+    /** Assesses the partitions that their current replicas have restored as far as they can. */
+    static void startAllDue(ShardContext shard, CorruptRecords corruptRecords) {
+        if (shard.rings().sharesLosses()) {
+            return;
+        }
+        ReplicaPlacement placement = shard.placement();
+        for (PartitionId partition : shard.trust().legacyMarkers().unassessed()) {
+            Predicate<NodeId> isFutureReplica =
+                    peer ->
+                            placement.isReplica(partition, peer)
+                                    && !placement.readReplicas(partition).contains(peer);
+            if (shard.trust().uncomparedPeers(partition).stream().allMatch(isFutureReplica)) {
+                new LegacyLossAssessment(shard, corruptRecords, partition).start();
+            }
+        }
+    }
+
+    private void start() {
         armDeadline();
         assessNext();
     }

@@ -12,10 +12,11 @@ import coterie.replication.api.GetRequest;
 import coterie.replication.api.Losses;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.quorum.replica.CorruptRecords;
+import coterie.replication.shard.Claim;
 import coterie.replication.shard.ReplicaTrust;
-import coterie.replication.shard.ReplicaTrust.State;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
@@ -39,10 +40,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests when a partition that lacks unknown records counts as restored, undecided or lost. */
-class LostRangesTest {
+/** Tests when a damaged partition counts as restored, undecided or lost, at cluster version 0.7. */
+class LegacyLostRangesTest {
 
-    private final LoneShard n1 = new LoneShard(4);
+    private final LoneShard n1 = new LoneShard(4, ClusterVersion.V0_7);
     private final Key key = n1.keyAt(0);
     private final PartitionId partition = n1.partitionOf(key);
     private final NodeId second = n1.replicas(key).get(1);
@@ -53,8 +54,7 @@ class LostRangesTest {
     private void review(LossMarker... newMarkers) {
         Stream.of(newMarkers).forEach(marker -> n1.mark(marker.in(partition)));
         trust.review(() -> {});
-        trust.toAssess()
-                .forEach(damaged -> new LossAssessment(n1.context, tracker, damaged).start());
+        LegacyLossAssessment.startAllDue(n1.context, tracker);
         n1.settle();
     }
 
@@ -72,9 +72,15 @@ class LostRangesTest {
                         true));
     }
 
+    private boolean isWhole(int n) {
+        return n1.serve(new IsWhole(1, n1.context.epoch(), partition, n))
+                        instanceof RepairReply.Verified reply
+                && reply.isVerified();
+    }
+
     private void assertUndecided() {
         assertThat(n1.pendingRepairs()).containsExactly(LOCAL_COPIES.in(partition));
-        assertThat(trust.countsForStrictRead(partition, "b", 3, 2)).isFalse();
+        assertThat(trust.evidenceFor(partition, "b", 3, 2).countsForStrictRead()).isFalse();
         assertThat(trust.isVerified()).isFalse();
         assertThat(tracker.losses()).isEqualTo(Losses.NONE);
     }
@@ -82,7 +88,7 @@ class LostRangesTest {
     private void assertLost(int n) {
         assertThat(n1.pendingRepairs()).containsExactly(LossMarker.upTo(n, partition));
         assertThat(tracker.losses().partitions()).containsExactly(partition.value());
-        assertThat(tracker.mustKeep(partition)).isTrue();
+        assertThat(tracker.legacyGuard().mustKeep(partition)).isTrue();
         assertThat(trust.isVerified()).isTrue();
         review();
         assertThat(n1.pendingRepairs()).containsExactly(LossMarker.upTo(n, partition));
@@ -183,10 +189,10 @@ class LostRangesTest {
         n1.replyVerified(third, true);
 
         assertLost(2);
-        assertThat(trust.stateOf(partition, "n2")).isEqualTo(State.LOST);
-        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.WHOLE);
-        assertThat(trust.isWhole(partition, 2)).isFalse();
-        assertThat(trust.isWhole(partition, 3)).isTrue();
+        assertThat(trust.claimFor(partition, "n2")).isEqualTo(Claim.LOST);
+        assertThat(trust.claimFor(partition, "b")).isEqualTo(Claim.COMPLETE);
+        assertThat(isWhole(2)).isFalse();
+        assertThat(isWhole(3)).isTrue();
     }
 
     @Test
@@ -222,14 +228,14 @@ class LostRangesTest {
     @Test
     void onlyCopiesStayLostAlthoughAnotherReplicaIsWhole() {
         review(LOCAL_COPIES, SINGLE_COPIES);
-        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.DAMAGED);
+        assertThat(trust.claimFor(partition, "b")).isEqualTo(Claim.UNDECIDED);
         n1.replyVerified(second, true);
 
         review();
         assertThat(n1.sent(IsWhole.class)).hasSize(1);
-        assertThat(trust.stateOf(partition, "b", 1)).isEqualTo(State.LOST);
-        assertThat(trust.stateOf(partition, "b", 2)).isEqualTo(State.WHOLE);
-        assertThat(tracker.mustKeep(partition)).isTrue();
+        assertThat(trust.evidenceFor(partition, "b", 1, 1).claim()).isEqualTo(Claim.LOST);
+        assertThat(trust.evidenceFor(partition, "b", 2, 1).claim()).isEqualTo(Claim.COMPLETE);
+        assertThat(tracker.legacyGuard().mustKeep(partition)).isTrue();
     }
 
     @Test
@@ -258,23 +264,23 @@ class LostRangesTest {
     @Test
     void droppedBucketIsExcludedOnlyFromEarlierLosses() {
         review(ALL_COPIES);
-        trust.acceptLoss("b", () -> {});
+        trust.acceptMarkedLosses("b", _ -> {});
         n1.settle();
         List.of(second, third).forEach(peer -> n1.replyVerified(peer, false));
         review();
-        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.WHOLE);
-        assertThat(trust.stateOf(partition, "other")).isEqualTo(State.LOST);
+        assertThat(trust.claimFor(partition, "b")).isEqualTo(Claim.COMPLETE);
+        assertThat(trust.claimFor(partition, "other")).isEqualTo(Claim.LOST);
 
         review(ALL_COPIES);
 
-        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.LOST);
+        assertThat(trust.claimFor(partition, "b")).isEqualTo(Claim.LOST);
     }
 
     @Test
     void acceptanceSparesAnUndecidedRange() {
         review(LOCAL_COPIES, SINGLE_COPIES);
 
-        trust.acceptLoss(null, () -> {});
+        trust.acceptMarkedLosses(null, _ -> {});
         n1.settle();
 
         assertUndecided();
@@ -282,7 +288,7 @@ class LostRangesTest {
 
     @Test
     void rangeOfASingleNodeIsLostAtOnce() {
-        ScriptedCluster cluster = new ScriptedCluster(1, 8);
+        ScriptedCluster cluster = new ScriptedCluster(1, 8, ClusterVersion.V0_7);
         cluster.advanceMillis(100);
         StorageEngine engine = cluster.engine("n1");
         engine.updatePendingRepairs(
@@ -310,13 +316,13 @@ class LostRangesTest {
     void lossFromBeforeTheUpgradeIsAssessedAgain(boolean isThirdWhole, int lostN) {
         setBucketN(2);
         review(ALL_COPIES);
-        assertThat(trust.stateOf(partition, "b")).isEqualTo(State.LOST);
+        assertThat(trust.claimFor(partition, "b")).isEqualTo(Claim.LOST);
 
         n1.replyVerified(second, false);
         n1.replyVerified(second, false);
         n1.replyVerified(third, isThirdWhole);
 
-        assertThat(trust.isWhole(partition, lostN)).isFalse();
-        assertThat(trust.isWhole(partition, lostN + 1)).isTrue();
+        assertThat(isWhole(lostN)).isFalse();
+        assertThat(isWhole(lostN + 1)).isTrue();
     }
 }

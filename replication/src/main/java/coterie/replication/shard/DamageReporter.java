@@ -1,0 +1,132 @@
+package coterie.replication.shard;
+
+import static coterie.storage.LossMarker.LOCAL_COPIES;
+import static coterie.storage.LossMarker.SINGLE_COPIES;
+import static coterie.storage.LossMarker.UNKNOWN_COPIES;
+
+import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.Command.Damaged.SingleCopies;
+import coterie.ring.Epoch;
+import coterie.ring.PartitionId;
+import coterie.storage.LossMarker;
+import coterie.storage.PendingRepair;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the metadata log of a shard's damaged partitions, and of their repair. The log then decides
+ * what is lost. One report is under way at a time.
+ */
+final class DamageReporter {
+    /** What the storage writes when it finds damage. */
+    static final Set<LossMarker> MARKERS = EnumSet.of(LOCAL_COPIES, SINGLE_COPIES, UNKNOWN_COPIES);
+
+    private static final long TIMEOUT_NANOS = 3_000_000_000L;
+
+    /**
+     * @param markers those that the log's entry replaces
+     */
+    record Report(Command command, List<PendingRepair> markers) {}
+
+    private record Committed(Report report, Epoch epoch) {}
+
+    private final NodePort node;
+    private final ShardDependencies shard;
+    private final Rings rings;
+    private final RepairTable table;
+    private final ReplicaTrust trust;
+    private final List<PartitionId> partitions;
+    private boolean isReporting;
+    private @Nullable Committed committed;
+
+    DamageReporter(
+            NodePort node,
+            ShardDependencies shard,
+            Rings rings,
+            RepairTable table,
+            ReplicaTrust trust,
+            List<PartitionId> partitions) {
+        this.node = node;
+        this.shard = shard;
+        this.rings = rings;
+        this.table = table;
+        this.trust = trust;
+        this.partitions = partitions;
+    }
+
+    /** Takes the next step, if there is one. A failed report is repeated by a later call. */
+    void advance() {
+        // The markers must stay until this shard's metadata says the same.
+        if (committed != null && rings.epoch().compareTo(committed.epoch()) >= 0) {
+            List<PendingRepair> markers = committed.report().markers();
+            committed = null;
+            table.saveAll(markers.stream().map(RepairTable::clearing).toList(), this::onReported);
+        }
+        // A stopped shard does not know yet what a salvage will find.
+        if (isReporting || !rings.sharesLosses() || trust.isClean() || shard.engine().isStopped()) {
+            return;
+        }
+        Report report = nextReport();
+        if (report != null) {
+            isReporting = true;
+            node.propose(
+                    report.command(),
+                    TIMEOUT_NANOS,
+                    result -> shard.mailbox().post(() -> onResult(report, result)));
+        }
+    }
+
+    private @Nullable Report nextReport() {
+        for (SingleCopies singleCopies : SingleCopies.values()) {
+            Set<PartitionId> damaged = new TreeSet<>(partitions);
+            damaged.removeIf(partition ->
+                    !trust.hasUnreportedDamage(partition)
+                            || singleCopiesIn(partition) != singleCopies);
+            if (!damaged.isEmpty()) {
+                return new Report(
+                        new Command.Damaged(node.self(), damaged, singleCopies),
+                        damaged.stream()
+                                .flatMap(partition ->
+                                        MARKERS.stream().map(marker -> marker.in(partition)))
+                                .filter(table::has)
+                                .toList());
+            }
+        }
+        Report storedLoss = trust.legacyMarkers().nextReport();
+        if (storedLoss != null) {
+            return storedLoss;
+        }
+        Set<PartitionId> compared = new TreeSet<>(partitions);
+        compared.retainAll(rings.metadata().losses().damagedOn(node.self()));
+        compared.removeIf(partition -> !trust.uncomparedPeers(partition).isEmpty());
+        return compared.isEmpty()
+                ? null
+                : new Report(new Command.Compared(node.self(), compared, rings.epoch()), List.of());
+    }
+
+    private SingleCopies singleCopiesIn(PartitionId partition) {
+        if (table.has(SINGLE_COPIES.in(partition))) {
+            return SingleCopies.SOME;
+        }
+        return table.has(UNKNOWN_COPIES.in(partition)) ? SingleCopies.UNKNOWN : SingleCopies.NONE;
+    }
+
+    private void onResult(Report report, ProposalResult result) {
+        if (result instanceof ProposalResult.Committed(ClusterMetadata state)) {
+            committed = new Committed(report, state.membership().epoch());
+            advance();
+        } else {
+            isReporting = false;
+        }
+    }
+
+    private void onReported() {
+        isReporting = false;
+        trust.onReported();
+    }
+}

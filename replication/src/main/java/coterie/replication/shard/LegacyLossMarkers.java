@@ -1,0 +1,267 @@
+package coterie.replication.shard;
+
+import static coterie.storage.LossMarker.ALL_COPIES;
+import static coterie.storage.LossMarker.EXCLUDED_BUCKET;
+import static coterie.storage.LossMarker.LOCAL_COPIES;
+import static coterie.storage.LossMarker.SINGLE_COPIES;
+import static coterie.storage.LossMarker.UNKNOWN_COPIES;
+
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.Replicas;
+import coterie.storage.LossMarker;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange.MarkPending;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The lost ranges of cluster versions before 0.8, which only the damaged shard's markers record.
+ * From then on, a marker lasts only until the metadata log has its report.
+ */
+public final class LegacyLossMarkers {
+    private final NodeId self;
+    private final RepairTable table;
+    private final Rings rings;
+    private final List<PartitionId> partitions;
+    private final Runnable onChanged;
+
+    LegacyLossMarkers(
+            NodeId self,
+            RepairTable table,
+            Rings rings,
+            List<PartitionId> partitions,
+            Runnable onChanged) {
+        this.self = self;
+        this.table = table;
+        this.rings = rings;
+        this.partitions = partitions;
+        this.onChanged = onChanged;
+    }
+
+    /** Whether the marker of damage is there, which an assessment replaces. */
+    public boolean isDamaged(PartitionId partition) {
+        return table.has(LOCAL_COPIES.in(partition));
+    }
+
+    /** The largest N whose keys any bucket may have lost, or 0. */
+    public int lostN(PartitionId partition) {
+        return lostN(partition, 0);
+    }
+
+    int lostN(PartitionId partition, String bucket) {
+        if (lostN(partition) == 0) {
+            return 0;
+        }
+        PendingRepair exclusion = LossMarker.excluding(bucket, partition);
+        return table.unsavedRows().contains(exclusion)
+                ? 0
+                : lostN(partition, table.commitOf(exclusion));
+    }
+
+    /** Whether the bucket has a lost range in any partition. */
+    public boolean affects(String bucket) {
+        int n = rings.bucketProperties(bucket).lowestN();
+        return lostPartitions().stream().anyMatch(partition -> lostN(partition, bucket) >= n);
+    }
+
+    private List<PartitionId> lostPartitions() {
+        return partitionsOf(table.rows(row -> lostN(row) > 0).keySet());
+    }
+
+    private List<PartitionId> partitionsOf(Set<PendingRepair> rows) {
+        return rows.stream()
+                .map(PendingRepair::partition)
+                .distinct()
+                .filter(partitions::contains)
+                .toList();
+    }
+
+    /** The largest N whose keys were declared lost in or after the commit, or 0. */
+    private int lostN(PartitionId partition, long sinceCommit) {
+        return table.rowsOf(partition)
+                .filter(row -> table.commitOf(row) >= sinceCommit)
+                .mapToInt(this::lostN)
+                .max()
+                .orElse(0);
+    }
+
+    /** An only copy needs no assessment. */
+    private int lostN(PendingRepair row) {
+        return switch (LossMarker.of(row)) {
+            case LOCAL_COPIES ->
+                    isOnlyReplica(row.partition(), Replicas.MAX_COUNT) ? Replicas.MAX_COUNT : 0;
+            case SINGLE_COPIES -> isOnlyReplica(row.partition(), 1) ? 1 : 0;
+            case UNKNOWN_COPIES ->
+                    isOnlyReplica(row.partition(), 1)
+                                    && rings.metadata().replicaCounts().contains(1)
+                            ? 1
+                            : 0;
+            case null, default -> LossMarker.lostN(row);
+        };
+    }
+
+    boolean isOnlyReplica(PartitionId partition, int n) {
+        return rings.readRing().replicas(partition).nodes(n).equals(List.of(self));
+    }
+
+    /** The damaged partitions, and the losses of unknown size. */
+    public List<PartitionId> unassessed() {
+        return partitionsOf(
+                table.rows(row -> LossMarker.of(row) == LOCAL_COPIES || isSizeUnknown(row))
+                        .keySet());
+    }
+
+    /**
+     * Makes a damaged partition whole or lost.
+     *
+     * @param n the largest N whose replicas all lack records, or 0
+     */
+    public void onAssessed(PartitionId partition, int n) {
+        PendingRepair ofUnknownSize = ALL_COPIES.in(partition);
+        Runnable end =
+                () -> {
+                    onChanged.run();
+                    table.clear(LOCAL_COPIES.in(partition));
+                };
+        if (!isDamaged(partition) && isSizeUnknown(ofUnknownSize)) {
+            setSize(ofUnknownSize, n);
+        } else if (n > 0 && isDamaged(partition)) {
+            table.apply(
+                    new MarkPending(
+                            hasExactLosses() ? LossMarker.upTo(n, partition) : ofUnknownSize),
+                    end);
+        } else {
+            end.run();
+        }
+    }
+
+    /** Some N was lost, even if a replaced disk now looks whole. */
+    private void setSize(PendingRepair marker, int n) {
+        int lowestN = rings.metadata().replicaCounts().tailSet(2).first();
+        table.apply(
+                new MarkPending(LossMarker.upTo(Math.max(n, lowestN), marker.partition())),
+                () -> table.clear(marker));
+    }
+
+    /**
+     * A loss from before version 0.7 counts for every N. After a drop it stays so, because a newer
+     * marker would cover the dropped bucket again.
+     */
+    private boolean isSizeUnknown(PendingRepair row) {
+        return LossMarker.of(row) == ALL_COPIES
+                && hasExactLosses()
+                && table.has(row)
+                && exclusionsOf(row.partition()).findAny().isEmpty();
+    }
+
+    private Stream<PendingRepair> exclusionsOf(PartitionId partition) {
+        return table.rowsOf(partition).filter(row -> LossMarker.of(row) == EXCLUDED_BUCKET);
+    }
+
+    /** A bucket does not become lost because its n is lowered. */
+    void onMetadataChanged(ClusterMetadata before) {
+        for (PartitionId partition : hasExactLosses() ? lostPartitions() : List.<PartitionId>of()) {
+            int n = lostN(partition);
+            // The loss may yet grow, or be of keys that chose their own N in any bucket.
+            if (isDamaged(partition) || before.replicaCounts().first() > n) {
+                continue;
+            }
+            Stream.concat(
+                            before.buckets().keySet().stream(),
+                            rings.metadata().buckets().keySet().stream())
+                    .filter(bucket ->
+                            before.bucket(bucket).lowestN() > n
+                                    && rings.bucketProperties(bucket).lowestN() <= n)
+                    .forEach(bucket ->
+                            table.save(
+                                    new MarkPending(LossMarker.excluding(bucket, partition)),
+                                    () -> {}));
+        }
+    }
+
+    /**
+     * Makes the missing keys of the lost ranges absent. Damage that is not assessed yet remains.
+     *
+     * @param bucket null for all
+     */
+    void accept(@Nullable String bucket, Runnable onDurable) {
+        table.applyAll(
+                bucket == null
+                        ? table.rows(row -> lostN(row) > 0).keySet().stream()
+                                .map(RepairTable::clearing)
+                                .toList()
+                        : lostPartitions().stream()
+                                .map(partition ->
+                                        new MarkPending(LossMarker.excluding(bucket, partition)))
+                                .toList(),
+                () -> {
+                    onChanged.run();
+                    onDurable.run();
+                });
+    }
+
+    /** Applies the ring and the cluster version to a marker. */
+    void review(PendingRepair marker) {
+        PartitionId partition = marker.partition();
+        LossMarker kind = LossMarker.of(marker);
+        if (isPartOfDamageReport(marker)) {
+            return;
+        }
+        if (kind == EXCLUDED_BUCKET
+                ? lostN(partition) == 0
+                : (kind == SINGLE_COPIES || kind == UNKNOWN_COPIES) && lostN(marker) == 0) {
+            table.clear(marker);
+        } else if (kind == UNKNOWN_COPIES) {
+            table.apply(new MarkPending(SINGLE_COPIES.in(partition)), () -> table.clear(marker));
+        } else if (rings.sharesLosses() && isSizeUnknown(marker)) {
+            // The metadata log finds its size, when all the replicas have reported their damage.
+            table.apply(new MarkPending(LOCAL_COPIES.in(partition)), () -> setSize(marker, 0));
+        }
+    }
+
+    private boolean isPartOfDamageReport(PendingRepair marker) {
+        return rings.sharesLosses()
+                && DamageReporter.MARKERS.contains(LossMarker.of(marker))
+                && isDamaged(marker.partition());
+    }
+
+    /** Returns the report of the first stored loss and of all that are like it, or null. */
+    DamageReporter.@Nullable Report nextReport() {
+        Set<PendingRepair> markers =
+                table.rows(row ->
+                                partitions.contains(row.partition())
+                                        && lostN(row) > 0
+                                        && !isPartOfDamageReport(row)
+                                        && !isSizeUnknown(row))
+                        .keySet();
+        if (markers.isEmpty()) {
+            return null;
+        }
+        int n = lostN(markers.iterator().next());
+        Set<Long> exempt = bucketsExemptFrom(markers.iterator().next());
+        markers.removeIf(row -> lostN(row) != n || !bucketsExemptFrom(row).equals(exempt));
+        return new DamageReporter.Report(
+                new Command.Lost(new TreeSet<>(partitionsOf(markers)), n, exempt),
+                List.copyOf(markers));
+    }
+
+    private Set<Long> bucketsExemptFrom(PendingRepair marker) {
+        return exclusionsOf(marker.partition())
+                .filter(exclusion -> table.commitOf(exclusion) > table.commitOf(marker))
+                .map(LossMarker::excludedHash)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Release 0.6.0 would forget the markers that it does not know. */
+    private boolean hasExactLosses() {
+        return rings.metadata().supports(ClusterVersion.V0_7);
+    }
+}
