@@ -48,7 +48,7 @@ final class Machine {
     private final Map<TreeQuery, TreeView> lastTreeViews = new HashMap<>();
     private @Nullable StateDisk metadataLogDisk;
     private StateDisk runHistoryDisk = new StateDisk(RunHistory.NONE.encode());
-    private final StateDisk removalDisk = new StateDisk(new byte[0]);
+    private StateDisk removalDisk = new StateDisk(new byte[0]);
     private @Nullable SimulatedProcess process;
     private @Nullable Machine predecessor;
     private boolean retired;
@@ -347,6 +347,7 @@ final class Machine {
             directoryId++;
             isReadmitted = false;
             metadataLogDisk = null;
+            removalDisk = new StateDisk(new byte[0]);
             runHistoryDisk = new StateDisk(RunHistory.NONE.encode());
         }
         minCheckedOrderAtWipe = storedRunHistory().minCheckedOrder();

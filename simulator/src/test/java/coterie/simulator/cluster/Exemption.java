@@ -24,7 +24,7 @@ public enum Exemption {
      */
     OUTDATED_NODE("Outdated nodes"),
 
-    /** A write precedes a change of n or w below the latest cluster version. */
+    /** A write precedes a change of n or w below cluster version 0.7. */
     UNFINISHED_UPGRADE("Unfinished upgrades");
 
     public final String title;

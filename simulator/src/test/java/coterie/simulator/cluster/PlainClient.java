@@ -123,7 +123,7 @@ final class PlainClient {
         boolean isBystander = draw.hasBystander() && random.nextInt(4) == 0;
         String type = (isBystander || draw.allowsMaps()) && random.nextInt(5) == 0 ? "m" : "k";
         return Key.of(
-                isBystander ? PlainDraw.BYSTANDER : PlainDraw.BUCKET,
+                isBystander ? draw.otherBucket(random) : PlainDraw.BUCKET,
                 (type + random.nextInt(10) + "-" + nameCount++).getBytes(UTF_8));
     }
 
@@ -151,7 +151,7 @@ final class PlainClient {
         boolean isMap = isMap(key);
         // Older versions touch a value by writing it again.
         boolean canTouch = !isMap && process.node().metadata().supports(ClusterVersion.V0_5);
-        switch (random.nextInt(draw.scans() ? 12 : 10)) {
+        switch (random.nextInt(draw.scans() && PlainDraw.ownN(key.bucket()) == null ? 12 : 10)) {
             case 0 -> write(process, key, isMap ? Kind.ADD : Kind.PUT);
             case 1, 2, 3 -> write(process, key, isMap ? Kind.ADD : Kind.OVERWRITE);
             case 4 -> write(process, key, Kind.DELETE);
@@ -240,7 +240,7 @@ final class PlainClient {
                 action(intent),
                 null,
                 null,
-                null,
+                PlainDraw.ownN(intent.key().bucket()),
                 intent.lowersW() ? ReplicaCount.Symbolic.ONE : null,
                 null,
                 TIMEOUT_NANOS,
@@ -371,7 +371,8 @@ final class PlainClient {
             Key key,
             @Nullable ReplicaCount r,
             Quorum.@Nullable Kind kind) {
-        GetRequest get = new GetRequest(key, null, null, r, kind, TIMEOUT_NANOS);
+        GetRequest get =
+                new GetRequest(key, null, PlainDraw.ownN(key.bucket()), r, kind, TIMEOUT_NANOS);
         Response response =
                 sender.send(
                                 process,
@@ -429,7 +430,7 @@ final class PlainClient {
                 oracle.checkRestored(
                         key, get(anyProcess(), key, ReplicaCount.Symbolic.ALL, null).outcome());
             }
-            if (oracle.losses.mustBeReported(key)) {
+            if (oracle.losses.mustBeReported(key) && PlainDraw.ownN(key.bucket()) == null) {
                 readRange(anyProcess(), key);
             }
         }

@@ -113,10 +113,21 @@ final class PlainDamage {
         oracle.losses.onDamage(victim.id(), hit, ranges);
         for (Key other : hit) {
             timeline.record(other, () -> "  its copy is damaged");
-            if (cluster.machines().stream().allMatch(machine -> copies(machine, other).isEmpty())) {
-                oracle.losses.onLastCopyDestroyed(other, !victim.durableRecord(other).verified());
+            if (hasNoCopy(other)) {
+                oracle.losses.onLastCopyDestroyed(other, victim);
             }
         }
+    }
+
+    /** A replaced or rolled-back disk may have had the last copy of a damaged key. */
+    void onDiskLost(Machine victim) {
+        oracle.keys().stream()
+                .filter(key -> oracle.losses.isHitButNotDestroyed(key) && hasNoCopy(key))
+                .forEach(key -> oracle.losses.onLastCopyDestroyed(key, victim));
+    }
+
+    private boolean hasNoCopy(Key key) {
+        return cluster.machines().stream().allMatch(machine -> copies(machine, key).isEmpty());
     }
 
     /** Loses the key's record, all records or the whole data file. */
@@ -141,7 +152,7 @@ final class PlainDamage {
                                 .map(target -> machine.disks().hint(target, key))
                                 .filter(Objects::nonNull)
                                 .map(hint -> hint.record().siblings()))
-                .filter(siblings -> !siblings.context().isEmpty())
+                .filter(siblings -> !siblings.hasNoWrite())
                 .toList();
     }
 }

@@ -4,6 +4,7 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.RingSettings;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one seed of the {@link PlainWorkload} chooses before it starts.
@@ -38,6 +40,10 @@ record PlainDraw(
         boolean scans) {
     static final String BUCKET = "plain";
     static final String BYSTANDER = "bystander";
+
+    /** Followed by the N that all requests to this unconfigured bucket name. */
+    private static final String OWN_N = "own-n-";
+
     static final long DAY_MILLIS = 86_400_000;
 
     private static final int MAX_NODES = 6;
@@ -56,10 +62,10 @@ record PlainDraw(
                 (basic.contains(action) ? random : extra).nextInt(100) >= action.percentOfSeeds);
 
         Scenario scenario = scenario(seed, actions, random);
-        // Older versions track neither the replicas of an earlier n nor the members' directories.
-        if (scenario.churn().versions().initial() != ClusterVersion.LATEST) {
-            actions.removeIf(Action::isDamage);
+        // Older versions do not track the members' directories.
+        if (!scenario.churn().versions().initial().isAtLeast(ClusterVersion.V0_7)) {
             actions.remove(Action.START_OLD_DIRECTORY);
+            actions.remove(Action.ROLL_BACK);
         }
         if (actions.stream().noneMatch(Action::isDamage)) {
             actions.remove(Action.ACCEPT_LOSS);
@@ -157,7 +163,12 @@ record PlainDraw(
                         MembershipChurn.MAX_DRIFT_PPM,
                         false,
                         LogProtocol.PAXOS,
-                        VersionPlan.of(seed).atLeast(ClusterVersion.V0_3)),
+                        // Before 0.7, a loss ignores the replicas of an earlier n.
+                        VersionPlan.of(seed)
+                                .atLeast(
+                                        actions.stream().anyMatch(Action::isDamage)
+                                                ? ClusterVersion.V0_7
+                                                : ClusterVersion.V0_3)),
                 PlantedFault.NONE);
     }
 
@@ -167,12 +178,39 @@ record PlainDraw(
 
     /** Whether the run has a second half, after its tombstones were purged. */
     boolean awaitsPurge() {
-        return (scenario.seed() % 3 == 0 || actions.contains(Action.START_OLD_DIRECTORY))
+        return (scenario.seed() % 3 == 0
+                        || actions.contains(Action.START_OLD_DIRECTORY)
+                        || actions.contains(Action.ROLL_BACK))
                 && scenario.repairConfig().repair().intervalMillis() < DAY_MILLIS;
     }
 
     boolean hasBystander() {
         return actions.stream().anyMatch(Action::isDamage);
+    }
+
+    /**
+     * The bystander, or a bucket whose requests lower their N to the bystander's n. A lost range is
+     * noticed only for an N that some bucket has.
+     */
+    String otherBucket(SplittableRandom random) {
+        return bystanderN < BucketProperties.DEFAULT.n()
+                        && bystanderN <= scenario.ring().members().size()
+                        && random.nextInt(3) == 0
+                ? OWN_N + bystanderN
+                : BYSTANDER;
+    }
+
+    static @Nullable Integer ownN(String bucket) {
+        return bucket.startsWith(OWN_N) ? Integer.valueOf(bucket.substring(OWN_N.length())) : null;
+    }
+
+    /** The bucket's properties, with the N that its requests name. */
+    static BucketProperties inEffect(ClusterMetadata state, String bucket) {
+        Integer n = ownN(bucket);
+        BucketProperties stored = state.bucket(bucket);
+        return n == null
+                ? stored
+                : new BucketProperties(n, stored.r(), stored.w(), stored.kind(), stored.conflict());
     }
 
     /** A bucket with last-write-wins rejects maps. */

@@ -3,22 +3,22 @@ package coterie.simulator.cluster;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Losses;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.PendingRepair;
 import coterie.storage.RecordLookup;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/**
- * Derives from the injected damage which losses the cluster must report, and which it may. It knows
- * nothing of how nodes track them.
- */
+/** Derives from the injected damage which losses the cluster must report, and which it may. */
 final class PlainLosses {
     /**
      * @param keys those whose copy on the node is gone
@@ -35,7 +35,9 @@ final class PlainLosses {
     private final PlainTimeline timeline;
     private final SimulatedCluster cluster;
     private final List<Damage> damages = new ArrayList<>();
-    private final Map<Key, Long> destroyedAtNanos = new TreeMap<>();
+    private final Set<Key> destroyed = new TreeSet<>();
+    private final Set<Key> destroyedBeforeUpgrade = new TreeSet<>();
+    private final Set<Key> namedBeforeUpgrade = new TreeSet<>();
     private long safeAtNanos;
     private long acceptsUntilNanos;
 
@@ -49,27 +51,66 @@ final class PlainLosses {
                 new Damage(timeline.now(), node, keys, ranges, timeline.statesSince(safeAtNanos)));
     }
 
-    /** Nobody can miss an unknown key that an undamaged primary has never received. */
-    void onLastCopyDestroyed(Key key, boolean isKeyKnown) {
-        boolean isNoticeable =
-                isKeyKnown
-                        || replicaSets(timeline.metadata(), key.bucket(), partitionOf(key))
-                                .anyMatch(nodes ->
-                                        nodes.stream()
-                                                .allMatch(node ->
-                                                        isHitSince(node, key, timeline.now())));
-        if (isNoticeable && timeline.now() > acceptsUntilNanos) {
+    void onLastCopyDestroyed(Key key, Machine victim) {
+        if (isNoticeable(key, victim) && timeline.now() > acceptsUntilNanos) {
             timeline.record(key, () -> "  no copy is left");
-            destroyedAtNanos.put(key, timeline.now());
+            (sharesLosses() ? destroyed : destroyedBeforeUpgrade).add(key);
+        }
+    }
+
+    /**
+     * Nobody can miss an unknown key that an undamaged primary has never received, or that only
+     * replaced disks had.
+     */
+    private boolean isNoticeable(Key key, Machine victim) {
+        if (victim.durableRecord(key).isLost()) {
+            return true;
+        }
+        PartitionId partition = partitionOf(key);
+        Predicate<NodeId> isDamaged =
+                node -> rangeDamages(partition).anyMatch(damage -> damage.node.equals(node));
+        Predicate<NodeId> isGone =
+                node ->
+                        node.equals(victim.id())
+                                || isHitSince(node, key, timeline.now())
+                                || awaitsComparison(node, victim.id(), partition);
+        return replicaSets(timeline.metadata(), key.bucket(), partition)
+                .anyMatch(nodes ->
+                        nodes.contains(victim.id())
+                                && nodes.stream().allMatch(isGone)
+                                && nodes.stream().anyMatch(isDamaged));
+    }
+
+    private boolean awaitsComparison(NodeId node, NodeId peer, PartitionId partition) {
+        List<PendingRepair> repairs = cluster.machine(node).disks().pendingRepairs();
+        return repairs.contains(PendingRepair.withUnknownPeer(partition))
+                || repairs.contains(
+                        new PendingRepair(
+                                partition, peer, PendingRepair.Reason.POSSIBLE_DATA_LOSS));
+    }
+
+    boolean sharesLosses() {
+        return timeline.metadata().supports(ClusterVersion.V0_8);
+    }
+
+    /** Older versions can overlook a loss, but one that they name must survive the upgrade. */
+    void checkUpgrade() {
+        if (sharesLosses()) {
+            destroyed.addAll(namedBeforeUpgrade);
+            namedBeforeUpgrade.clear();
+        } else if (!destroyedBeforeUpgrade.isEmpty()) {
+            namedBeforeUpgrade.clear();
+            destroyedBeforeUpgrade.stream().filter(this::isNamed).forEach(namedBeforeUpgrade::add);
         }
     }
 
     void onReplaced(Key key) {
-        destroyedAtNanos.remove(key);
+        Stream.of(destroyed, destroyedBeforeUpgrade, namedBeforeUpgrade)
+                .forEach(keys -> keys.remove(key));
     }
 
     void onAcceptance(long timeoutNanos) {
-        destroyedAtNanos.clear();
+        Stream.of(destroyed, destroyedBeforeUpgrade, namedBeforeUpgrade).forEach(Set::clear);
         acceptsUntilNanos = timeline.now() + timeoutNanos;
     }
 
@@ -81,17 +122,22 @@ final class PlainLosses {
         return !damages.isEmpty();
     }
 
-    /**
-     * A disk that is lost afterwards takes the evidence with it, and its successor counts as whole.
-     */
     boolean mustBeReported(Key key) {
-        Long nanos = destroyedAtNanos.get(key);
-        return nanos != null
-                && Stream.concat(
-                                hits(key).map(Damage::node),
-                                replicaSets(timeline.metadata(), key.bucket(), partitionOf(key))
-                                        .flatMap(List::stream))
-                        .noneMatch(node -> cluster.machine(node).hasLostDataSince(nanos));
+        return destroyed.contains(key);
+    }
+
+    boolean isHitButNotDestroyed(Key key) {
+        return hits(key).findAny().isPresent() && !destroyed.contains(key);
+    }
+
+    /** Whether the nodes that have lost their copy of the key have been serving for a while. */
+    boolean areDamagedReplicasBack(Key key, long nanos) {
+        return hits(key)
+                .map(damage -> cluster.machine(damage.node))
+                .allMatch(machine ->
+                        machine.isRetired()
+                                || (machine.process() != null
+                                        && timeline.isCalm(machine.id(), nanos)));
     }
 
     private Stream<Damage> hits(Key key) {
@@ -142,7 +188,7 @@ final class PlainLosses {
 
     private static Stream<List<NodeId>> replicaSets(
             ClusterMetadata state, String bucket, PartitionId partition) {
-        BucketProperties properties = state.bucket(bucket);
+        BucketProperties properties = PlainDraw.inEffect(state, bucket);
         return Stream.concat(Stream.of(properties.n()), properties.earlierN().values().stream())
                 .flatMap(n ->
                         PlainTimeline.rings(state).stream()
@@ -157,9 +203,12 @@ final class PlainLosses {
     }
 
     boolean isReported(Key key) {
+        return isNamed(key) || reported().keys().size() == Losses.MAX_NAMES;
+    }
+
+    private boolean isNamed(Key key) {
         Losses reported = reported();
         return reported.keys().contains(key.toString())
-                || reported.keys().size() == Losses.MAX_NAMES
                 || reported.partitions().contains(partitionOf(key).value());
     }
 

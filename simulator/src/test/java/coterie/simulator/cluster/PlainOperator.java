@@ -45,7 +45,8 @@ final class PlainOperator {
         ACCEPT_LOSS(30, PlainOperator::acceptReportedLosses),
         HALF_OPEN_LINK(20, PlainOperator::blockConnections),
         START_OLD_DIRECTORY(20, PlainOperator::startOldDirectory),
-        DROP(20, operator -> operator.isDropDue = true);
+        DROP(20, operator -> operator.isDropDue = true),
+        ROLL_BACK(15, operator -> operator.rollbacks.snapshotOrRollBack());
 
         final int percentOfSeeds;
         private final Consumer<PlainOperator> task;
@@ -66,6 +67,7 @@ final class PlainOperator {
     private final PlainOracle oracle;
     private final SplittableRandom random;
     private final SimulatedOperator ringOperator;
+    private final PlainRollbacks rollbacks;
     private final List<Action> actions;
     private final PlainClient.Fault fault;
     private boolean isResting;
@@ -85,6 +87,7 @@ final class PlainOperator {
         this.cluster = timeline.cluster;
         this.random = random;
         this.ringOperator = new SimulatedOperator(cluster, random.split());
+        this.rollbacks = new PlainRollbacks(timeline, random, this::onDiskLost);
         this.actions = new ArrayList<>(draw.actions());
     }
 
@@ -241,7 +244,36 @@ final class PlainOperator {
     private void replaceDisk() {
         Machine wiped = new DiskWipes(cluster, random).wipeRandomMachine();
         if (wiped != null) {
-            startLater(wiped);
+            onDiskLost(wiped);
+        }
+    }
+
+    private void onDiskLost(Machine machine) {
+        new PlainDamage(timeline, oracle, random).onDiskLost(machine);
+        startLater(machine);
+    }
+
+    private boolean replaceDirectory(Machine victim) {
+        List<Integer> shards = IntStream.range(0, victim.shardCount()).boxed().toList();
+        boolean isReplaced = new DiskWipes(cluster, random).wipe(victim, shards) != null;
+        if (isReplaced) {
+            onDiskLost(victim);
+        }
+        return isReplaced;
+    }
+
+    /** Lets a new directory run, but not register, and then replaces it too. */
+    private void replaceUnrecorded(Machine machine) {
+        if (timeline.muted.add(machine.id())) {
+            timeline.after(
+                    drawMillis(5_000),
+                    () -> {
+                        timeline.muted.remove(machine.id());
+                        timeline.disturb(machine.id(), 0);
+                        if (!cluster.isHealing() && !machine.isRetired()) {
+                            replaceDirectory(machine);
+                        }
+                    });
         }
     }
 
@@ -253,22 +285,21 @@ final class PlainOperator {
                         .toList();
         if (successors.isEmpty() || random.nextInt(4) == 0) {
             Machine victim = anyMachine();
-            if (new DiskWipes(cluster, random)
-                            .wipe(victim, IntStream.range(0, victim.shardCount()).boxed().toList())
-                    != null) {
-                startLater(victim);
+            if (replaceDirectory(victim) && random.nextInt(3) == 0) {
+                replaceUnrecorded(victim);
             }
             return;
         }
         Machine successor = PlainDraw.pick(random, successors);
-        // The cluster cannot recognize a directory that was replaced before it had registered.
+        Machine old = successor.predecessor();
+        // An unrecorded directory that has never run is no different from a new one.
+        boolean hasRun = old.storedRunHistory().currentAtMillis() > 0;
         MemberDirectories.Registration takeover =
                 timeline.metadata().directories().lastTakeoverOf(successor.id());
         boolean hasTakenOver =
                 takeover != null
                         && takeover.current() == successor.directoryId().value()
-                        && takeover.replaced()
-                                .contains(successor.predecessor().directoryId().value());
+                        && (takeover.replaced().contains(old.directoryId().value()) || hasRun);
         // A directory that was rejected once knows it, so its first start waits for the purge.
         if (hasTakenOver && (hasRested || !draw.awaitsPurge())) {
             timeline.record("the old directory of " + successor.id() + " returns");

@@ -10,6 +10,7 @@ import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -194,9 +195,12 @@ final class PlainOracle {
                                         .allMatch(read ->
                                                 write.settings.stream()
                                                         .allMatch(read::readsOverlap));
-        // A sloppy read need not wait for a damaged replica, or until a loss is recognised.
+        // A sloppy read need not wait for a damaged replica.
         if (found.isAbsent()
-                && (!isSloppy || (!usedFallback && isSteady(request) && losses.isReported(key)))) {
+                && (!isSloppy
+                        || (!usedFallback
+                                && !request.isOutdated()
+                                && losses.areDamagedReplicasBack(key, request.startNanos())))) {
             checkNotDestroyed(key, overlaps);
         }
         Predicate<PlainWrite> seen =
@@ -256,13 +260,6 @@ final class PlainOracle {
                 });
     }
 
-    private boolean isSteady(PlainRequest request) {
-        return cluster.nodes().stream()
-                .allMatch(node ->
-                        cluster.machine(node).process() != null
-                                && timeline.isCalm(node, request.startNanos()));
-    }
-
     private void checkNotDestroyed(Key key, Predicate<PlainWrite> overlaps) {
         if (losses.mustBeReported(key)) {
             Predicate<PlainWrite> seen = overlaps.and(PlainWrite::isBindingUnlessDestroyed);
@@ -290,7 +287,7 @@ final class PlainOracle {
      */
     void checkRestored(Key key, Object outcome) {
         if (outcome instanceof Failure.QuorumNotMet failure
-                && failure.hasLostData()
+                && failure.mayHaveLostData()
                 && timeline.metadata().membership().states().keySet().stream()
                         .anyMatch(member -> cluster.machine(member).process() == null)) {
             return;
@@ -323,7 +320,9 @@ final class PlainOracle {
             requireTrueLoss(
                     known.stream()
                                     .anyMatch(key ->
-                                            mayBeLost(key) || lacksIntactReplica(key, failure))
+                                            mayBeLost(key)
+                                                    || (!isUpgraded(request)
+                                                            && lacksIntactReplica(key, failure)))
                             || partitions.stream()
                                     .anyMatch(partition ->
                                             losses.mayBeLost(request.bucketName(), partition)),
@@ -332,7 +331,13 @@ final class PlainOracle {
         }
     }
 
-    /** A replica's state is about its own copy, if another replica has not responded. */
+    private static boolean isUpgraded(PlainRequest request) {
+        return request.states().getFirst().supports(ClusterVersion.V0_8);
+    }
+
+    /**
+     * Before version 0.8, a replica's state is about its own copy, if another has not responded.
+     */
     private boolean lacksIntactReplica(Key key, Failure.QuorumNotMet failure) {
         Map<Boolean, List<Failure.ReplicaReport>> byLoss =
                 failure.replicas().stream()
@@ -348,6 +353,7 @@ final class PlainOracle {
     }
 
     void checkReportedLosses() {
+        losses.checkUpgrade();
         Losses reported = losses.reported();
         for (Key key : keys.keySet()) {
             if (reported.keyCount() > 0 && reported.keys().contains(key.toString())) {
@@ -372,7 +378,9 @@ final class PlainOracle {
     void checkDirectories() {
         for (NodeId member : timeline.metadata().membership().states().keySet()) {
             Machine successor = cluster.machine(member);
-            if (successor.predecessor() == null || successor.isDeclaredDead()) {
+            if (successor.predecessor() == null
+                    || successor.isDeclaredDead()
+                    || successor.restoredAtNanos() == successor.wipedOrRestoredAtNanos()) {
                 continue;
             }
             if (successor.isRetired()) {
@@ -499,7 +507,7 @@ final class PlainOracle {
             ClusterMetadata state,
             ToIntFunction<Setting> needed,
             List<NodeId> healthy) {
-        BucketProperties bucket = state.bucket(key.bucket());
+        BucketProperties bucket = PlainDraw.inEffect(state, key.bucket());
         boolean isSloppy = request.kind() == null && bucket.kind() == Quorum.Kind.SLOPPY;
         if (!isSloppy
                 && !cluster.hasMajorityWithout(
@@ -535,7 +543,8 @@ final class PlainOracle {
                 new ArrayList<>(PlainTimeline.primaries(ring, key, ring.nonStandbyCount()));
         for (Ring active : PlainTimeline.rings(state)) {
             fallbacks.removeAll(
-                    PlainTimeline.primaries(active, key, state.bucket(key.bucket()).n()));
+                    PlainTimeline.primaries(
+                            active, key, PlainDraw.inEffect(state, key.bucket()).n()));
         }
         return fallbacks;
     }

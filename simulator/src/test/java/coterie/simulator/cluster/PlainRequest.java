@@ -41,14 +41,15 @@ record PlainRequest(
     }
 
     Stream<BucketProperties> buckets() {
-        return states.stream().map(state -> state.bucket(bucketName));
+        return states.stream().map(state -> PlainDraw.inEffect(state, bucketName));
     }
 
     List<Setting> settings() {
         return states.stream()
                 .flatMap(state ->
                         PlainTimeline.rings(state).stream()
-                                .map(ring -> Setting.of(state.bucket(bucketName), ring)))
+                                .map(ring ->
+                                        Setting.of(PlainDraw.inEffect(state, bucketName), ring)))
                 .distinct()
                 .toList();
     }
@@ -60,7 +61,9 @@ record PlainRequest(
                         PlainTimeline.rings(state).stream()
                                 .map(ring ->
                                         PlainTimeline.primaries(
-                                                ring, key, state.bucket(bucketName).n())));
+                                                ring,
+                                                key,
+                                                PlainDraw.inEffect(state, bucketName).n())));
     }
 
     boolean hasVerifiedPrimary(Key key) {
@@ -69,7 +72,7 @@ record PlainRequest(
                         PlainTimeline.primaries(
                                         PlainTimeline.rings(state).getFirst(),
                                         key,
-                                        state.bucket(bucketName).n())
+                                        PlainDraw.inEffect(state, bucketName).n())
                                 .stream()
                                 .anyMatch(verifiedNodes::contains));
     }
@@ -84,7 +87,7 @@ record PlainRequest(
 
     /** Whether the node is outdated, and its reads are too small for a w that was set since. */
     boolean hasMissedLowerW() {
-        BucketProperties known = states.getFirst().bucket(bucketName);
+        BucketProperties known = PlainDraw.inEffect(states.getFirst(), bucketName);
         return isOutdated
                 && buckets()
                         .anyMatch(bucket ->

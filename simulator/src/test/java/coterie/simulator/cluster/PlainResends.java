@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import static coterie.simulator.cluster.PlainSender.NO_RESPONSE;
 
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -107,6 +108,10 @@ final class PlainResends {
                                                     random, List.of(1L, 30L, MAX_DELAY_MILLIS))),
                                     () -> {
                                         if (process.isServing()) {
+                                            // Like any other write of a value, it ends a loss.
+                                            if (put.action() instanceof KeyWrite.Store) {
+                                                oracle.losses.onReplaced(put.key());
+                                            }
                                             store.put(put, _ -> {});
                                         }
                                     });

@@ -2,6 +2,8 @@ package coterie.simulator.cluster;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.Message;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
@@ -10,8 +12,10 @@ import coterie.ring.Topology;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +33,9 @@ final class PlainTimeline {
     private record Line(long nanos, @Nullable Key key, Supplier<String> text) {}
 
     final SimulatedCluster cluster;
+
+    /** The nodes whose messages to the metadata log are dropped. */
+    final Set<NodeId> muted = new TreeSet<>();
 
     private final List<State> states = new ArrayList<>();
     private final List<Line> lines = new ArrayList<>();
@@ -48,6 +55,14 @@ final class PlainTimeline {
                     @Override
                     public boolean isCheckedByTest(Key key) {
                         return true;
+                    }
+
+                    @Override
+                    public @Nullable Message alterOutgoing(
+                            NodeId from, NodeId to, Message message) {
+                        return message instanceof ConsensusMessage && muted.contains(from)
+                                ? null
+                                : message;
                     }
                 });
         states.add(new State(0, metadata()));
@@ -83,7 +98,7 @@ final class PlainTimeline {
     }
 
     BucketProperties bucketOf(Key key) {
-        return metadata().bucket(key.bucket());
+        return PlainDraw.inEffect(metadata(), key.bucket());
     }
 
     /** The metadata at that time, and each later change of the ring, the bucket or the version. */
@@ -119,6 +134,7 @@ final class PlainTimeline {
     /** Whether the node has been steadily up or down since well before that time. */
     boolean isCalm(NodeId node, long nanos) {
         return !cluster.network().isPartitioned()
+                && muted.isEmpty()
                 && !isDisturbedSince(node, nanos - CALM_MILLIS * Scenario.MILLIS);
     }
 

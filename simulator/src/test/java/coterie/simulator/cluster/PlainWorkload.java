@@ -8,6 +8,7 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.safety.ClusterSafety;
 import coterie.replication.safety.Finding;
 import coterie.replication.safety.Verdict;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.simulator.cluster.PlainClient.Fault;
@@ -47,6 +48,7 @@ final class PlainWorkload {
     private final PlainClient client;
     private List<Finding> findings = List.of();
     private boolean wasSafe;
+    private boolean acceptsLosses;
     private @Nullable Key violatedKey;
 
     PlainWorkload(long seed, Fault fault) {
@@ -102,6 +104,9 @@ final class PlainWorkload {
         if (oracle.losses.hasDamage()) {
             findLosses();
         }
+        // From version 0.8, no change may wait for an acceptance.
+        acceptsLosses = !timeline.metadata().supports(ClusterVersion.V0_8);
+        Epoch epochBeforeChanges = timeline.metadata().membership().epoch();
         settle(
                 "a ring change does not end",
                 () -> {
@@ -114,8 +119,13 @@ final class PlainWorkload {
                 () -> {
                     checkSafety();
                     return !timeline.bucket().quorumChange().isInProgress()
-                            || !timeline.metadata().supports(ClusterVersion.LATEST);
+                            || !timeline.metadata().supports(ClusterVersion.V0_7);
                 });
+        if (oracle.keys().stream().anyMatch(oracle.losses::mustBeReported)
+                && !epochBeforeChanges.equals(timeline.metadata().membership().epoch())) {
+            findLosses();
+        }
+        acceptsLosses = true;
         settle(
                 "the cluster does not become safe",
                 () ->
@@ -161,7 +171,9 @@ final class PlainWorkload {
         if (!poll(
                 () -> {
                     if (oracle.losses.hasDamage()) {
-                        operator.acceptReportedLosses();
+                        if (acceptsLosses) {
+                            operator.acceptReportedLosses();
+                        }
                         operator.acceptLostVotes();
                     }
                     return condition.getAsBoolean();

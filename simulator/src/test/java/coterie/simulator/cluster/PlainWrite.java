@@ -182,10 +182,11 @@ final class PlainWrite {
         }
         reviewedEventCount = timeline.eventCount();
         List<ClusterMetadata> states = timeline.statesSince(heldSinceNanos);
-        BucketProperties used = request.states().getFirst().bucket(intent.key.bucket());
+        BucketProperties used =
+                PlainDraw.inEffect(request.states().getFirst(), intent.key.bucket());
         for (ClusterMetadata state : states) {
-            BucketProperties bucket = state.bucket(intent.key.bucket());
-            if (!state.supports(ClusterVersion.LATEST)
+            BucketProperties bucket = PlainDraw.inEffect(state, intent.key.bucket());
+            if (!state.supports(ClusterVersion.V0_7)
                     && (bucket.n() != used.n() || !bucket.w().equals(used.w()))) {
                 exemptions.add(Exemption.UNFINISHED_UPGRADE);
             }
@@ -207,7 +208,9 @@ final class PlainWrite {
             for (Ring ring : PlainTimeline.rings(state)) {
                 List<NodeId> primaries =
                         PlainTimeline.primaries(
-                                ring, intent.key, state.bucket(intent.key.bucket()).n());
+                                ring,
+                                intent.key,
+                                PlainDraw.inEffect(state, intent.key.bucket()).n());
                 steady.retainAll(primaries);
                 possible.addAll(primaries);
             }
