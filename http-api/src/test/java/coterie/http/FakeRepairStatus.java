@@ -16,6 +16,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A repair status whose hints and pending repairs a test sets. */
@@ -95,7 +96,7 @@ public final class FakeRepairStatus implements RepairStatus {
     }
 
     /** Replaces the result that follows from the scrub's status. */
-    public volatile LossAcceptance.@Nullable Result acceptance;
+    public volatile @Nullable Supplier<LossAcceptance.Result> acceptance;
 
     @Override
     public void acceptLosses(long timeoutNanos, Consumer<LossAcceptance.Result> listener) {
@@ -103,7 +104,7 @@ public final class FakeRepairStatus implements RepairStatus {
         scrub = ScrubStatus.NONE;
         listener.accept(
                 acceptance != null
-                        ? acceptance
+                        ? acceptance.get()
                         : hadLoss ? LossAcceptance.Result.ACCEPTED : LossAcceptance.Result.NO_LOSS);
     }
 }

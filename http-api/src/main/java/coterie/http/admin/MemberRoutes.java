@@ -254,19 +254,22 @@ public final class MemberRoutes {
                                     .formatted(current, accept.at())));
             return;
         }
-        // Accepting lost ranges begins an epoch.
-        Command.AcceptLoss rest =
-                metadata.losses().lost().isEmpty()
-                        ? accept
-                        : new Command.AcceptLoss(current.next());
+        // Accepting lost ranges begins an epoch, before the strong keys have their turn.
+        Epoch afterRanges = metadata.losses().lost().isEmpty() ? current : current.next();
         Consumer<LossAcceptance.Result> onResult =
-                result -> exchange.runOnEventLoop(() -> finishAcceptance(exchange, rest, result));
+                result ->
+                        exchange.runOnEventLoop(
+                                () -> finishAcceptance(exchange, current, afterRanges, result));
         exchange.telemetry()
                 .auditProposal(accept, () -> repair.acceptLosses(timeoutNanos, onResult));
     }
 
+    /** Another epoch than the requested one tells the command that strong keys were given up. */
     private void finishAcceptance(
-            HttpExchange exchange, Command.AcceptLoss accept, LossAcceptance.Result result) {
+            HttpExchange exchange,
+            Epoch requested,
+            Epoch afterRanges,
+            LossAcceptance.Result result) {
         Consumer<Epoch> respond = epoch -> exchange.sendJson(202, Map.of("epoch", epoch.value()));
         if (result == LossAcceptance.Result.RANGES_REMAIN) {
             exchange.sendProblem(
@@ -277,13 +280,13 @@ public final class MemberRoutes {
         } else if (result == LossAcceptance.Result.STRONG_KEYS_REMAIN) {
             proposer.propose(
                     exchange,
-                    accept,
+                    new Command.AcceptLoss(afterRanges),
                     HeaderValues.timeoutNanos(exchange.headers()),
                     "every key",
                     state -> respond.accept(state.membership().epoch()));
         } else if (result == LossAcceptance.Result.ACCEPTED
                 || cluster.metadata().strong().isInUse()) {
-            respond.accept(accept.at());
+            respond.accept(requested);
         } else {
             exchange.sendProblem(
                     Problem.of(

@@ -13,6 +13,7 @@ import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
+import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -21,9 +22,12 @@ import coterie.storage.PendingRepair;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The status endpoints and metrics of hints and anti-entropy repair. */
 class RepairRoutesTest {
@@ -247,7 +251,7 @@ class RepairRoutesTest {
 
     @Test
     void acceptanceThatTheMetadataLogHasNotCommittedIsNoSuccess() {
-        api.repair.acceptance = LossAcceptance.Result.RANGES_REMAIN;
+        api.repair.acceptance = () -> LossAcceptance.Result.RANGES_REMAIN;
         String accept =
                 "/v1/cluster/accept-loss?epoch="
                         + api.store.metadata().membership().epoch().value();
@@ -256,6 +260,26 @@ class RepairRoutesTest {
 
         assertThat(response.status()).isEqualTo(409);
         assertThat(response.text()).contains("check the status again");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ACCEPTED, 0", "STRONG_KEYS_REMAIN, 2"})
+    void responseToAcceptedRangesHasANewEpochOnlyIfStrongKeysWereGivenUp(
+            LossAcceptance.Result result, int later) {
+        api.store.commit(new Command.SetStrongCopies(3));
+        api.store.commit(new Command.SetDisk(new NodeId("n1"), 7));
+        api.store.commit(new Command.Lost(Set.of(PartitionId.of(0)), 3, Set.of()));
+        Epoch epoch = api.store.metadata().membership().epoch();
+        api.repair.acceptance =
+                () -> {
+                    api.store.commit(new Command.AcceptLostRanges(epoch, null));
+                    return result;
+                };
+
+        var response = api.request("POST", "/v1/cluster/accept-loss?epoch=" + epoch.value());
+
+        assertThat(response.text())
+                .isEqualToIgnoringWhitespace("{\"epoch\":" + (epoch.value() + later) + "}");
     }
 
     @Test

@@ -32,6 +32,19 @@ final class MetadataLines {
         if (!from.pendingDrops().isEmpty() && to.pendingDrops().isEmpty()) {
             lines.add("all members have dropped the partitions that they no longer replicate");
         }
+        after.losses()
+                .damaged()
+                .forEach((member, partitions) -> {
+                    if (!before.losses().damagedOn(member).containsAll(partitions)) {
+                        lines.add(
+                                member
+                                        + " has reported damage; partitions to repair: "
+                                        + partitions.size());
+                    }
+                });
+        if (!before.losses().lost().isEmpty() && after.losses().lost().isEmpty()) {
+            lines.add("the lost ranges were accepted");
+        }
         Epoch lossAcceptedAt = after.strong().lossAcceptedAt();
         if (lossAcceptedAt != null && !lossAcceptedAt.equals(before.strong().lossAcceptedAt())) {
             lines.add("a loss of strong keys was accepted at ring epoch " + lossAcceptedAt);

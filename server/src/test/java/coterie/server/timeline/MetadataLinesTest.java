@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.testkit.TestMetadata;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +39,24 @@ class MetadataLinesTest {
         assertThat(lines(switched, switched.advance()))
                 .containsExactly(
                         "ring epoch 4: the departure of n2 is complete; the members are [n1]");
+    }
+
+    @Test
+    void damageAndItsAcceptanceExplainTheirEpochs() {
+        ClusterMetadata whole = TestMetadata.of(initial);
+        Set<PartitionId> all = Set.copyOf(initial.ring().partitioner().all());
+        ClusterMetadata damaged =
+                whole.apply(new Command.Damaged(N2, all, Command.Damaged.SingleCopies.SOME))
+                        .state();
+        ClusterMetadata accepted =
+                damaged.apply(new Command.AcceptLostRanges(damaged.membership().epoch(), null))
+                        .state();
+
+        assertThat(MetadataLines.between(whole, damaged))
+                .endsWith("n2 has reported damage; partitions to repair: 8");
+        assertThat(MetadataLines.between(damaged, accepted))
+                .hasSize(2)
+                .endsWith("the lost ranges were accepted");
     }
 
     @Test
