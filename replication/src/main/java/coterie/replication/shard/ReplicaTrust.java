@@ -252,8 +252,13 @@ public final class ReplicaTrust {
         }
     }
 
+    /**
+     * A comparison before the report does not count, or a refilled replica would forget to report.
+     */
     public void onCompared(PartitionId partition, NodeId peer, long commit) {
-        onRepaired(new PendingRepair(partition, peer, POSSIBLE_DATA_LOSS), commit);
+        if (mayBeCompared(partition)) {
+            onRepaired(new PendingRepair(partition, peer, POSSIBLE_DATA_LOSS), commit);
+        }
     }
 
     public void onKeyLost(Key key) {
@@ -363,7 +368,10 @@ public final class ReplicaTrust {
                                         !placement.isReplica(partition, self)
                                                 || !placement.isReplica(partition, peer))
                                 .forEach(peer ->
-                                        onCompared(partition, peer, engine.lastCommitNumber()));
+                                        onRepaired(
+                                                new PendingRepair(
+                                                        partition, peer, POSSIBLE_DATA_LOSS),
+                                                engine.lastCommitNumber()));
                     }
                 });
     }

@@ -199,6 +199,23 @@ class MovingLossesTest extends LossScenario {
     }
 
     @Test
+    void replacedDiskDoesNotBecomeWholeByComparingBeforeItsReport() {
+        setN("b@", 2, true);
+        put(KEY, VALUE, 2, Quorum.Kind.STRICT);
+        cluster.stop(second);
+        cluster.wipe(second);
+        loseShards(1);
+
+        cluster.setHasLeader(false);
+        cluster.start(second);
+        cluster.advanceMillis(15_000);
+        cluster.setHasLeader(true);
+        cluster.advanceMillis(15_000);
+
+        assertThat(getSloppy(2)).isEqualTo("lost");
+    }
+
+    @Test
     void removalOfTheLastWholeReplicaLosesTheRange() {
         setN("b@", 2, true);
         put(KEY, VALUE, 2, Quorum.Kind.STRICT);

@@ -119,8 +119,9 @@ final class PlainDamage {
         }
     }
 
-    /** A replaced or rolled-back disk may have had the last copy of a damaged key. */
+    /** The disk may have had the last copy of a damaged key, and a snapshot may bring one back. */
     void onDiskLost(Machine victim) {
+        oracle.keys().stream().filter(key -> !hasNoCopy(key)).forEach(oracle.losses::onReplaced);
         oracle.keys().stream()
                 .filter(key -> oracle.losses.isHitButNotDestroyed(key) && hasNoCopy(key))
                 .forEach(key -> oracle.losses.onLastCopyDestroyed(key, victim));
