@@ -39,6 +39,8 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
     private boolean lacksStrongKeys;
 
     /**
+     * Gives up the losses that the shard's metadata and the members know of.
+     *
      * @param bucket a bucket that is being dropped, or null for all losses
      */
     public static void start(

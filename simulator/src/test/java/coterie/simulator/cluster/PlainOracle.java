@@ -380,7 +380,7 @@ final class PlainOracle {
             Machine successor = cluster.machine(member);
             if (successor.predecessor() == null
                     || successor.isDeclaredDead()
-                    || successor.restoredAtNanos() == successor.wipedOrRestoredAtNanos()) {
+                    || successor.restoredAtNanos() >= 0) {
                 continue;
             }
             if (successor.isRetired()) {

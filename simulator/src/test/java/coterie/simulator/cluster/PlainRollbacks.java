@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.replication.membership.metadata.DirectoryId;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -29,12 +30,12 @@ final class PlainRollbacks {
         if (machine != null) {
             timeline.record("roll " + machine.id() + " back");
             onDiskLost.accept(machine);
-            replaceIfRefused(machine, machine.restoredAtNanos());
+            replaceIfRefused(machine, machine.directoryId());
         }
     }
 
-    private void replaceIfRefused(Machine machine, long restoredAtNanos) {
-        if (machine.wipedOrRestoredAtNanos() != restoredAtNanos
+    private void replaceIfRefused(Machine machine, DirectoryId directory) {
+        if (!machine.directoryId().equals(directory)
                 || machine.isDeclaredDead()
                 || !timeline.metadata().membership().states().containsKey(machine.id())) {
             return;
@@ -43,7 +44,7 @@ final class PlainRollbacks {
             machine.wipe(IntStream.range(0, machine.shardCount()).boxed().toList());
             machine.reactivate();
         } else {
-            timeline.after(CHECK_INTERVAL_MILLIS, () -> replaceIfRefused(machine, restoredAtNanos));
+            timeline.after(CHECK_INTERVAL_MILLIS, () -> replaceIfRefused(machine, directory));
         }
     }
 }
