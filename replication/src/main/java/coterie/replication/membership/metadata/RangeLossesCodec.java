@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Encodes {@link RangeLosses} and its commands, as described in {@code storage/FORMATS.md}. */
+@SuppressWarnings("EnumOrdinal") // the encoded enum is append-only
 final class RangeLossesCodec {
     static final int DAMAGED = 29;
     static final int COMPARED = 30;

@@ -70,7 +70,8 @@ class ClusterMetadataTest {
                             new Command.Damaged(
                                     id(1 + nodeNumber % 4),
                                     partitions,
-                                    Command.Damaged.SingleCopies.values()[random.nextInt(3)]);
+                                    List.of(Command.Damaged.SingleCopies.values())
+                                            .get(random.nextInt(3)));
                     case 22 ->
                             new Command.Compared(
                                     id(nodeNumber), partitions, new Epoch(1 + random.nextInt(9)));
