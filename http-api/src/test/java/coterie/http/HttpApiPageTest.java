@@ -153,7 +153,8 @@ class HttpApiPageTest {
                                 .toList())
                 .containsExactlyInAnyOrderElementsOf(
                         Arrays.stream(ReplicaState.values())
-                                .map(state -> lowerCase(state.name()))
+                                .map(ReplicaState::apiName)
+                                .distinct()
                                 .toList());
     }
 

@@ -1,7 +1,5 @@
 package coterie.replication;
 
-import static java.util.Objects.requireNonNull;
-
 import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.MetadataLogView;
@@ -15,10 +13,8 @@ import coterie.replication.shard.RingSettings;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.NodeId;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** What changes a node's metadata and grants its ring lease. Thread-safe. */
@@ -142,15 +138,7 @@ sealed interface MetadataControl extends ClusterChanges {
     }
 
     /** For fixtures, which change the metadata only with {@code Node.adopt}, and need no lease. */
-    record Fixed(Shard firstShard, AtomicReference<Function<Command, ProposalResult>> decider)
-            implements MetadataControl {
-
-        Fixed(Shard firstShard) {
-            this(
-                    firstShard,
-                    new AtomicReference<>(_ ->
-                            new ProposalResult.NotCommitted("this cluster's metadata is fixed")));
-        }
+    record Fixed(Shard firstShard) implements MetadataControl {
 
         @Override
         public void start(Consumer<ClusterMetadata> listener) {}
@@ -163,7 +151,9 @@ sealed interface MetadataControl extends ClusterChanges {
 
         @Override
         public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
-            firstShard.post(() -> listener.accept(requireNonNull(decider.get()).apply(command)));
+            firstShard.post(() ->
+                    listener.accept(
+                            new ProposalResult.NotCommitted("this cluster's metadata is fixed")));
         }
 
         @Override

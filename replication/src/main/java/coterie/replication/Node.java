@@ -79,6 +79,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final Reachability reachability;
     private final HealthMonitor healthMonitor;
     private final MetadataControl control;
+    private volatile @Nullable Function<Command, ProposalResult> proposalFixture;
     private final @Nullable RollbackGuard rollbackGuard;
     private final KeyValueStore ordinaryKeys;
     private final StrongKeyRouter strongKeys;
@@ -239,12 +240,30 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     @Override
     public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
-        control.propose(command, timeoutNanos, listener);
+        Function<Command, ProposalResult> fixture = proposalFixture;
+        if (fixture == null) {
+            control.propose(command, timeoutNanos, listener);
+        } else {
+            firstShard.post(() -> listener.accept(fixture.apply(command)));
+        }
+    }
+
+    @Override
+    public void commit(
+            Command command, long timeoutNanos, Consumer<@Nullable ClusterMetadata> listener) {
+        propose(
+                command,
+                timeoutNanos,
+                result ->
+                        listener.accept(
+                                result instanceof ProposalResult.Committed done
+                                        ? done.state()
+                                        : null));
     }
 
     /** For a node without a metadata log: lets a fixture decide the commands that it proposes. */
     public void decideProposalsWith(Function<Command, ProposalResult> fixture) {
-        ((MetadataControl.Fixed) control).decider().set(fixture);
+        proposalFixture = fixture;
     }
 
     @Override

@@ -1,6 +1,5 @@
 package coterie.replication.repair;
 
-import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
@@ -57,14 +56,12 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
         Command acceptRanges = new Command.AcceptLostRanges(shard.epoch(), bucket);
         Consumer<Result> next =
                 result ->
-                        shard.propose(
+                        shard.commit(
                                 acceptRanges,
                                 timeoutNanos,
-                                proposal ->
+                                state ->
                                         listener.accept(
-                                                proposal instanceof ProposalResult.Committed
-                                                        ? result
-                                                        : Result.RANGES_REMAIN));
+                                                state != null ? result : Result.RANGES_REMAIN));
         LossAcceptance acceptance = new LossAcceptance(shard, bucket, timeoutNanos, next);
         acceptance.hadLoss = true;
         acceptance.askMembers();

@@ -4,7 +4,6 @@ import static coterie.storage.LossMarker.LOCAL_COPIES;
 import static coterie.storage.LossMarker.SINGLE_COPIES;
 import static coterie.storage.LossMarker.UNKNOWN_COPIES;
 
-import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Command.Damaged.SingleCopies;
@@ -74,10 +73,10 @@ final class DamageReporter {
         Report report = nextReport();
         if (report != null) {
             isReporting = true;
-            node.propose(
+            node.commit(
                     report.command(),
                     TIMEOUT_NANOS,
-                    result -> shard.mailbox().post(() -> onResult(report, result)));
+                    state -> shard.mailbox().post(() -> onResult(report, state)));
         }
     }
 
@@ -116,8 +115,8 @@ final class DamageReporter {
         return table.has(UNKNOWN_COPIES.in(partition)) ? SingleCopies.UNKNOWN : SingleCopies.NONE;
     }
 
-    private void onResult(Report report, ProposalResult result) {
-        if (result instanceof ProposalResult.Committed(ClusterMetadata state)) {
+    private void onResult(Report report, @Nullable ClusterMetadata state) {
+        if (state != null) {
             committed = new Committed(report, state.membership().epoch());
             advance();
         } else {

@@ -3,7 +3,7 @@ package coterie.replication.shard;
 import coterie.replication.api.Health;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
@@ -56,8 +56,13 @@ public interface NodePort {
      */
     @Nullable RollbackWitnesses rollbackWitnesses();
 
-    /** Proposes a command to the metadata log. The listener is called on the first shard. */
-    void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener);
+    /**
+     * Proposes a command to the metadata log.
+     *
+     * @param listener receives the resulting metadata, or null unless the command is known to have
+     *     been accepted. It is called on the first shard
+     */
+    void commit(Command command, long timeoutNanos, Consumer<@Nullable ClusterMetadata> listener);
 
     /** Reports the age of this node's oldest hint to all its shards. */
     void publishOldestHintAge();

@@ -5,7 +5,7 @@ import coterie.replication.api.Health;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
@@ -17,6 +17,7 @@ import coterie.storage.version.Value;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The services that all components of a shard share: clock, network, storage, the active rings,
@@ -147,9 +148,10 @@ public final class ShardContext {
         return pendingCalls;
     }
 
-    /** See {@link NodePort#propose}. */
-    public void propose(Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
-        node.propose(command, timeoutNanos, listener);
+    /** See {@link NodePort#commit}. */
+    public void commit(
+            Command command, long timeoutNanos, Consumer<@Nullable ClusterMetadata> listener) {
+        node.commit(command, timeoutNanos, listener);
     }
 
     public ReplicaTrust trust() {
