@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tells the metadata log of a shard's damaged partitions, and of their repair. The log then decides
- * what is lost. One report is under way at a time.
+ * what is lost. Only one report is in flight at a time.
  */
 final class DamageReporter {
     /** What the storage writes when it finds damage. */

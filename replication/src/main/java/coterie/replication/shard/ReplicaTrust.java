@@ -300,7 +300,7 @@ public final class ReplicaTrust {
 
     /**
      * See {@link LegacyLossMarkers#accept}. From cluster version 0.8, the metadata log accepts lost
-     * ranges, and a report that is still under way would undo that.
+     * ranges, and a report that is still in flight would undo that.
      *
      * @param listener receives whether this shard keeps no range lost by itself
      */
