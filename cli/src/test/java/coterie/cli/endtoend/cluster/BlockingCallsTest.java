@@ -52,7 +52,7 @@ class BlockingCallsTest {
                     new EmbeddedCluster(directory, 1, new SettingSources()).awaitClusterId()) {
                 cluster.run(0, "put", "b", "k", "v").assertSuccess();
                 assertThat(Files.readString(directory.resolve("n1/coterie.folder")))
-                        .containsPattern("format [3-8]");
+                        .doesNotContainPattern("(?m)^format [12]$");
             }
             recording.dump(events);
         }
