@@ -7,6 +7,7 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.LossMarker;
 import coterie.storage.PendingRepair;
 import coterie.storage.RecordLookup;
 import java.util.ArrayList;
@@ -100,8 +101,25 @@ final class PlainLosses {
             namedBeforeUpgrade.clear();
         } else if (!destroyedBeforeUpgrade.isEmpty()) {
             namedBeforeUpgrade.clear();
-            destroyedBeforeUpgrade.stream().filter(this::isNamed).forEach(namedBeforeUpgrade::add);
+            destroyedBeforeUpgrade.stream()
+                    .filter(key -> isNamed(key) && !isNamedOnlyForLowerN(key))
+                    .forEach(namedBeforeUpgrade::add);
         }
+    }
+
+    /** A report names a partition even if only buckets with a lower n have lost it. */
+    private boolean isNamedOnlyForLowerN(Key key) {
+        int lostN =
+                cluster.servingProcesses().stream()
+                        .flatMap(process ->
+                                cluster.machine(process.self()).disks().pendingRepairs().stream())
+                        .filter(row -> row.partition().equals(partitionOf(key)))
+                        .mapToInt(LossMarker::lostN)
+                        .max()
+                        .orElse(0);
+        return lostN > 0
+                && lostN < timeline.metadata().bucket(key.bucket()).lowestN()
+                && !reported().keys().contains(key.toString());
     }
 
     void onReplaced(Key key) {

@@ -154,6 +154,7 @@ final class PlainWrite {
         review();
         exemptions.retainAll(EnumSet.of(Exemption.LOST_DISKS, Exemption.UNFINISHED_UPGRADE));
         holders = timeline.cluster.primaries(intent.key, timeline.bucketOf(intent.key).n());
+        fallbacks.clear();
         heldSinceNanos = timeline.now();
     }
 
@@ -203,6 +204,8 @@ final class PlainWrite {
             return false;
         }
         Set<NodeId> steady = new TreeSet<>(holders);
+        // A fallback hands its hint over, even if it is a primary in a ring that it did not know.
+        fallbacks.forEach(fallback -> steady.remove(fallback.id()));
         Set<NodeId> possible = new TreeSet<>(holders);
         for (ClusterMetadata state : states) {
             for (Ring ring : PlainTimeline.rings(state)) {
