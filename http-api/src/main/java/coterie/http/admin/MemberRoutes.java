@@ -245,31 +245,23 @@ public final class MemberRoutes {
     private void startAcceptance(
             HttpExchange exchange, Command.AcceptLoss accept, long timeoutNanos) {
         ClusterMetadata metadata = cluster.metadata();
-        Epoch current = metadata.membership().epoch();
-        if (!accept.at().equals(current)) {
+        if (!metadata.allowsAcceptanceAt(accept.at())) {
             exchange.sendProblem(
                     Problem.of(
                             ProblemCode.CONFLICT,
                             "the epoch is %s, not %s; check the status again"
-                                    .formatted(current, accept.at())));
+                                    .formatted(metadata.membership().epoch(), accept.at())));
             return;
         }
-        // Accepting lost ranges begins an epoch, before the strong keys have their turn.
-        Epoch afterRanges = metadata.losses().lost().isEmpty() ? current : current.next();
         Consumer<LossAcceptance.Result> onResult =
-                result ->
-                        exchange.runOnEventLoop(
-                                () -> finishAcceptance(exchange, current, afterRanges, result));
+                result -> exchange.runOnEventLoop(() -> finishAcceptance(exchange, accept, result));
         exchange.telemetry()
                 .auditProposal(accept, () -> repair.acceptLosses(timeoutNanos, onResult));
     }
 
     /** Another epoch than the requested one tells the command that strong keys were given up. */
     private void finishAcceptance(
-            HttpExchange exchange,
-            Epoch requested,
-            Epoch afterRanges,
-            LossAcceptance.Result result) {
+            HttpExchange exchange, Command.AcceptLoss accept, LossAcceptance.Result result) {
         Consumer<Epoch> respond = epoch -> exchange.sendJson(202, Map.of("epoch", epoch.value()));
         if (result == LossAcceptance.Result.RANGES_REMAIN) {
             exchange.sendProblem(
@@ -280,13 +272,13 @@ public final class MemberRoutes {
         } else if (result == LossAcceptance.Result.STRONG_KEYS_REMAIN) {
             proposer.propose(
                     exchange,
-                    new Command.AcceptLoss(afterRanges),
+                    accept,
                     HeaderValues.timeoutNanos(exchange.headers()),
                     "every key",
                     state -> respond.accept(state.membership().epoch()));
         } else if (result == LossAcceptance.Result.ACCEPTED
                 || cluster.metadata().strong().isInUse()) {
-            respond.accept(requested);
+            respond.accept(accept.at());
         } else {
             exchange.sendProblem(
                     Problem.of(

@@ -327,7 +327,7 @@ public record ClusterMetadata(
         return switch (command) {
             case Command.Damaged damaged ->
                     membership.states().containsKey(damaged.member()) && exist(damaged.partitions())
-                            ? with(losses.apply(damaged, this)).beginEpoch()
+                            ? beginEpochWith(losses.apply(damaged, this))
                             : rejected(Reason.INVALID, "unknown member or partition in " + damaged);
             case Command.Compared compared ->
                     compared.at().equals(membership.epoch())
@@ -335,13 +335,27 @@ public record ClusterMetadata(
                             : unchanged();
             case Command.Lost lost ->
                     exist(lost.partitions())
-                            ? with(losses.apply(lost, this)).beginEpoch()
+                            ? beginEpochWith(losses.apply(lost, this))
                             : rejected(Reason.INVALID, "unknown partition in " + lost);
             case Command.AcceptLostRanges accept ->
                     accept.at().equals(membership.epoch())
-                            ? with(losses.apply(accept)).beginEpoch()
+                            ? beginEpochWith(losses.apply(accept))
                             : rejectedAsOutdated(accept.at());
         };
+    }
+
+    private CommandResult beginEpochWith(RangeLosses next) {
+        return with(next.beginningEpochAfter(membership.epoch())).beginEpoch();
+    }
+
+    /**
+     * Whether an operator who has seen this epoch may still accept losses. The epochs that lost
+     * ranges begin do not count, because scripts for older releases do not expect them.
+     */
+    public boolean allowsAcceptanceAt(Epoch seen) {
+        long current = membership.epoch().value();
+        long first = losses.epochs().last() == current ? losses.epochs().first() : current;
+        return first <= seen.value() && seen.value() <= current;
     }
 
     private boolean exist(Set<PartitionId> partitions) {
@@ -525,13 +539,13 @@ public record ClusterMetadata(
     }
 
     private CommandResult acceptLoss(Epoch expectedEpoch) {
-        if (!expectedEpoch.equals(membership.epoch())) {
+        if (!allowsAcceptanceAt(expectedEpoch)) {
             return rejectedAsOutdated(expectedEpoch);
         }
         if (!strong.isInUse()) {
             return rejected(Reason.CONFLICT, "this cluster has never had strong keys");
         }
-        Epoch next = expectedEpoch.next();
+        Epoch next = membership.epoch().next();
         StrongKeyMetadata accepted = strong.withLossAcceptedAt(next);
         return supports(ClusterVersion.V0_5)
                 ? withNewFeeds(next)

@@ -1,6 +1,7 @@
 package coterie.replication.membership.metadata;
 
 import coterie.replication.membership.metadata.Command.Damaged.SingleCopies;
+import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Replicas;
@@ -23,8 +24,13 @@ import java.util.function.Predicate;
  *
  * @param damaged for each member, the partitions that it has not compared since their damage
  */
-public record RangeLosses(SortedMap<NodeId, Set<PartitionId>> damaged, List<LostRange> lost) {
-    public static final RangeLosses NONE = new RangeLosses(new TreeMap<>(), List.of());
+public record RangeLosses(
+        SortedMap<NodeId, Set<PartitionId>> damaged, List<LostRange> lost, Epochs epochs) {
+    public static final RangeLosses NONE =
+            new RangeLosses(new TreeMap<>(), List.of(), new Epochs(0, 0));
+
+    /** The latest consecutive epochs that only reports and acceptances of losses separate. */
+    public record Epochs(long first, long last) {}
 
     public RangeLosses {
         SortedMap<NodeId, Set<PartitionId>> copy = new TreeMap<>(damaged);
@@ -72,7 +78,12 @@ public record RangeLosses(SortedMap<NodeId, Set<PartitionId>> damaged, List<Lost
      * as damaged.
      */
     public RangeLosses withoutDamage() {
-        return new RangeLosses(NONE.damaged, lost);
+        return new RangeLosses(NONE.damaged, lost, epochs);
+    }
+
+    RangeLosses beginningEpochAfter(Epoch current) {
+        long first = epochs.last() == current.value() ? epochs.first() : current.value();
+        return new RangeLosses(damaged, lost, new Epochs(first, current.next().value()));
     }
 
     RangeLosses apply(Command.Damaged damage, ClusterMetadata state) {
@@ -100,7 +111,7 @@ public record RangeLosses(SortedMap<NodeId, Set<PartitionId>> damaged, List<Lost
 
     RangeLosses apply(Command.AcceptLostRanges accept) {
         String bucket = accept.bucket();
-        RangeLosses next = new RangeLosses(damaged, List.of());
+        RangeLosses next = new RangeLosses(damaged, List.of(), epochs);
         if (bucket != null) {
             for (LostRange range : lost) {
                 next = next.with(range.exempting(Set.of(LossMarker.hashOf(bucket))));
@@ -119,7 +130,7 @@ public record RangeLosses(SortedMap<NodeId, Set<PartitionId>> damaged, List<Lost
     RangeLosses without(Set<NodeId> formerMembers) {
         SortedMap<NodeId, Set<PartitionId>> next = new TreeMap<>(damaged);
         next.keySet().removeAll(formerMembers);
-        return new RangeLosses(next, lost);
+        return new RangeLosses(next, lost, epochs);
     }
 
     /** Records a loss wherever these members had the last whole replica for some N. */
@@ -162,7 +173,7 @@ public record RangeLosses(SortedMap<NodeId, Set<PartitionId>> damaged, List<Lost
     private RangeLosses with(NodeId member, Set<PartitionId> partitions) {
         SortedMap<NodeId, Set<PartitionId>> next = new TreeMap<>(damaged);
         next.put(member, partitions);
-        return new RangeLosses(next, lost);
+        return new RangeLosses(next, lost, epochs);
     }
 
     /** Joins the entries that affect the same requests, so that repeated reports add none. */
@@ -177,6 +188,6 @@ public record RangeLosses(SortedMap<NodeId, Set<PartitionId>> damaged, List<Lost
             }
         }
         next.add(new LostRange(partitions, added.n(), added.bucketN()));
-        return new RangeLosses(damaged, next);
+        return new RangeLosses(damaged, next, epochs);
     }
 }

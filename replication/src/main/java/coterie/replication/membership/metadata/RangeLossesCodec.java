@@ -45,6 +45,8 @@ final class RangeLossesCodec {
                         out.u8(n);
                     });
         }
+        out.u64(losses.epochs().first());
+        out.u64(losses.epochs().last());
     }
 
     static RangeLosses read(Input in) throws MalformedException {
@@ -62,7 +64,7 @@ final class RangeLossesCodec {
             }
             lost.add(new LostRange(partitions, n, bucketN));
         }
-        return new RangeLosses(damaged, lost);
+        return new RangeLosses(damaged, lost, new RangeLosses.Epochs(in.u64(), in.u64()));
     }
 
     static void put(Output out, Command.OnRanges command) {

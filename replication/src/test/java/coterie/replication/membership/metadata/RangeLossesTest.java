@@ -117,6 +117,48 @@ class RangeLossesTest {
     }
 
     @Test
+    void operatorsEpochSurvivesReportsAndAcceptancesButNoOtherChange() {
+        Epoch beforeChange = epoch();
+        apply(new Command.BeginEpoch());
+        Epoch seen = epoch();
+        damage(0, SingleCopies.SOME);
+        apply(new Command.AcceptLostRanges(epoch(), "dropped"));
+        apply(new Command.AcceptLostRanges(epoch(), null));
+
+        assertThat(state.allowsAcceptanceAt(seen)).isTrue();
+        assertThat(state.allowsAcceptanceAt(beforeChange)).isFalse();
+        assertThat(state.allowsAcceptanceAt(epoch().next())).isFalse();
+
+        apply(new Command.BeginEpoch());
+        assertThat(state.allowsAcceptanceAt(seen)).isFalse();
+        damage(1, SingleCopies.NONE);
+        assertThat(state.allowsAcceptanceAt(seen)).isFalse();
+    }
+
+    @Test
+    void repeatedAcceptanceOfStrongKeysIsRejected() {
+        apply(new Command.SetStrongCopies(3));
+        apply(new Command.SetDisk(replica(0), 7));
+        Command accept = new Command.AcceptLoss(epoch());
+        damage(0, SingleCopies.SOME);
+
+        apply(accept);
+
+        assertThat(state.strong().lossAcceptedAt()).isEqualTo(epoch());
+        assertThat(state.apply(accept).rejection()).isNotNull();
+    }
+
+    @Test
+    void restoredClusterKeepsLostRangesButNoDamage() {
+        damage(0, SingleCopies.SOME);
+
+        RangeLosses restored = state.losses().withoutDamage();
+
+        assertThat(restored.lostN(PARTITION)).isEqualTo(1);
+        assertThat(restored.isDamagedAnywhere(PARTITION)).isFalse();
+    }
+
+    @Test
     void droppedBucketIsExemptOnlyFromEarlierLossesAndRepeatedReportsAddNothing() {
         setN("b", 1);
         damage(0, SingleCopies.SOME);
@@ -169,6 +211,8 @@ class RangeLossesTest {
                                 + "01"
                                 + "010001"
                                 + "02"
-                                + "01000000000000000700");
+                                + "01000000000000000700"
+                                + "0000000000000001"
+                                + "0000000000000003");
     }
 }
