@@ -68,7 +68,8 @@ final class ClockSurvey {
     /**
      * The members whose clocks count. Standbys, joining and removed members may be down for a long
      * time, so they never enlarge the required majority. One of them is added as a tie-breaker if
-     * the count is even, so that two nodes and a standby survive a failure.
+     * the count is even, so that two nodes and a standby survive a failure. In a region where none
+     * stores data, all count.
      */
     private List<NodeId> eligibleMembers(SortedMap<NodeId, MemberState> members) {
         List<NodeId> eligible = new ArrayList<>();
@@ -77,6 +78,9 @@ final class ClockSurvey {
                 eligible.add(member);
             }
         });
+        if (eligible.isEmpty()) {
+            return List.copyOf(members.keySet());
+        }
         if (eligible.size() % 2 == 0) {
             clocks.keySet().stream()
                     .filter(member -> !eligible.contains(member))

@@ -40,6 +40,17 @@ class ClockSurveyTest {
     }
 
     @Test
+    void oneWrongClockDoesNotDecideForARegionOfStandbys() {
+        ClockSurvey survey = new ClockSurvey();
+        survey.recordClock(new NodeId("n0"), 2 * NOW, 0);
+        survey.recordClock(new NodeId("n1"), NOW, 0);
+        assertThat(survey.clusterMillis(members(0, 3), SECOND_NANOS, 0)).isEqualTo(Value.NO_TIME);
+
+        survey.recordClock(new NodeId("n2"), NOW, 0);
+        assertThat(survey.clusterMillis(members(0, 3), SECOND_NANOS, 0)).isEqualTo(NOW);
+    }
+
+    @Test
     void aStandbyBreaksATie() {
         ClockSurvey survey = new ClockSurvey();
         survey.recordClock(new NodeId("n0"), NOW, 0);
