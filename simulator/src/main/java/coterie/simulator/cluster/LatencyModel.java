@@ -49,7 +49,7 @@ public enum LatencyModel {
     static final long STEADY_SYNC_NANOS = 5 * Scenario.MILLIS;
 
     private static final long SYNCHRONOUS = -1;
-    private static final long MAX_STRAGGLER_DELAY_NANOS = 3_000 * Scenario.MILLIS;
+    static final long MAX_STRAGGLER_DELAY_NANOS = 3_000 * Scenario.MILLIS;
     private static final long SHORTEST_SYNC_NANOS = Scenario.MILLIS / 10;
     private static final long LONGEST_SYNC_NANOS = 5 * Scenario.MILLIS;
     private static final long LONGEST_READ_NANOS = 5 * Scenario.MILLIS;

@@ -62,9 +62,11 @@ final class SimulatedLink {
         long delay =
                 isPartitioned
                         ? CONNECT_TIMEOUT_NANOS
-                        : 3
-                                * (network.nextDelayNanos()
-                                        + cluster.distanceNanos(owner.self(), peer));
+                        : Math.min(
+                                CONNECT_TIMEOUT_NANOS,
+                                3
+                                        * (network.nextDelayNanos()
+                                                + cluster.distanceNanos(owner.self(), peer)));
         schedule(
                 delay,
                 "connect",

@@ -166,6 +166,15 @@ final class PlainLosses {
         return hits(key).anyMatch(damage -> damage.node.equals(node) && damage.nanos >= nanos);
     }
 
+    /** Whether the key's last damage may have preceded a delayed message of the write. */
+    boolean wasHitDuringDelivery(Key key, PlainWrite write) {
+        return cluster.scenario().networkFaults().stragglerRate() > 0
+                && hits(key)
+                        .allMatch(damage ->
+                                damage.nanos
+                                        <= write.endNanos + LatencyModel.MAX_STRAGGLER_DELAY_NANOS);
+    }
+
     OptionalLong firstHitNanos(Key key) {
         return hits(key).mapToLong(Damage::nanos).min();
     }

@@ -293,7 +293,13 @@ final class PlainOracle {
             return;
         }
         Siblings found = outcome instanceof ReadOutcome.Read read ? read.siblings() : Siblings.NONE;
-        Predicate<PlainWrite> seen = PlainWrite::isBindingUnlessDestroyed;
+        // A delayed message is a surviving copy, and like a stale replica it may lack later writes.
+        boolean mayBeOlderCopy =
+                !found.isAbsent()
+                        && writes(key).stream()
+                                .anyMatch(write -> losses.wasHitDuringDelivery(key, write));
+        Predicate<PlainWrite> seen =
+                mayBeOlderCopy ? PlainWrite::isBinding : PlainWrite::isBindingUnlessDestroyed;
         require(
                 Check.NO_SILENT_LOSS,
                 key,
