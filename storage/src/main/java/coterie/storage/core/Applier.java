@@ -13,6 +13,7 @@ import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
 import coterie.storage.RegisterRows;
 import coterie.storage.RegisterUpdateListener;
+import coterie.storage.ShardTable;
 import coterie.storage.Slot;
 import coterie.storage.Stamp;
 import coterie.storage.StoredRecord;
@@ -29,6 +30,7 @@ import coterie.storage.table.BufferedRegisterRows;
 import coterie.storage.table.ChangeIndex;
 import coterie.storage.table.ChangeIndexRows;
 import coterie.storage.table.ExpiryRows;
+import coterie.storage.table.RowKeys;
 import coterie.storage.table.SideTableSummary;
 import coterie.storage.table.SideTableTransaction;
 import coterie.storage.table.StagedChange;
@@ -42,7 +44,9 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,6 +124,7 @@ final class Applier {
         List<AppliedUpdate> applied = new ArrayList<>(batch.size());
         int next = 0;
         try (ReadView snapshot = tables.writerView().open()) {
+            snapshot.expect(UpcomingReads.of(() -> slotsOf(batch), this::readOf));
             while (next < batch.size() && group.bytes() + retainedBytes < groupLimitBytes) {
                 switch (batch.get(next++)) {
                     case QueuedRepairChange repairChange ->
@@ -151,6 +156,24 @@ final class Applier {
             }
         }
         return new AppliedBatch(applied, batch.subList(next, batch.size()));
+    }
+
+    private static Stream<Slot> slotsOf(List<Work> batch) {
+        return batch.stream()
+                .flatMap(work ->
+                        work instanceof QueuedCommit commit
+                                ? commit.steps().stream()
+                                : Stream.empty())
+                .map(CommitStep::slot);
+    }
+
+    private Consumer<SortedTables.View> readOf(Slot slot) {
+        return switch (slot) {
+            case Slot.LocalReplica(Key key) ->
+                    UpcomingReads.row(
+                            ShardTable.RECORDS, KeyCodec.recordKey(partitioner.of(key), key));
+            case Slot.Hint hint -> UpcomingReads.row(ShardTable.HINTS, RowKeys.hint(hint));
+        };
     }
 
     /** The updates that were applied, and those left for the next iteration. */

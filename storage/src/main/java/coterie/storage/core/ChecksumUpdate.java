@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,8 +69,37 @@ final class ChecksumUpdate {
         }
         allocateEntries(sorted.size() + ChecksumBlock.MIN_ENTRIES + ChecksumBlock.MAX_ENTRIES);
         try (SortedTables.Cursor rows = view.cursor(table)) {
+            int announced = 0;
             for (int done = 0; done < sorted.size(); ) {
+                if (done >= announced) {
+                    announced = Math.min(sorted.size(), done + UpcomingReads.STEP);
+                    view.expect(
+                            UpcomingReads.of(
+                                    sorted.subList(done, announced)::stream, this::readsFor));
+                }
                 done += rewriteBlock(view, rows, sorted.subList(done, sorted.size()));
+            }
+        }
+    }
+
+    private Consumer<SortedTables.View> readsFor(RowChange change) {
+        return view -> rehearse(view, change);
+    }
+
+    /** Reads what {@link #rewriteBlock} would for this change alone. */
+    private void rehearse(SortedTables.View view, RowChange change) {
+        ChecksumBlock block = ChecksumBlock.read(view, table, change.key());
+        if (block.isPending() || change.isRemoved() || block.indexOf(change.key()) >= 0) {
+            return;
+        }
+        try (SortedTables.Cursor rows = view.cursor(table)) {
+            var _ = block.countBelow(change.key(), rows);
+            if (block.size() == ChecksumBlock.MAX_ENTRIES) {
+                // The split needs the keys of the first half.
+                boolean hasRow = rows.seek(KeyRange.successor(block.after()));
+                for (int i = 0; hasRow && i <= block.size() / 2; i++) {
+                    hasRow = rows.next();
+                }
             }
         }
     }

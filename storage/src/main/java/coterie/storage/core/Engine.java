@@ -311,12 +311,6 @@ public final class Engine implements StorageEngine {
             throw new IllegalArgumentException(
                     "two steps of a commit update the same slot: " + steps);
         }
-        for (int i = 0; i < steps.size(); i++) {
-            CommitStep step = steps.get(i);
-            if (step.slot() instanceof Slot.LocalReplica(Key key)) {
-                runtime.prefetch(key);
-            }
-        }
         offer(QueuedCommit.of(steps));
     }
 

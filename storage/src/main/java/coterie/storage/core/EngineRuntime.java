@@ -1,6 +1,5 @@
 package coterie.storage.core;
 
-import coterie.ring.Key;
 import coterie.storage.DiskProbe;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageStatistics.SlowReads;
@@ -48,12 +47,6 @@ public interface EngineRuntime extends Mailbox {
     default void wakeWriterSoon() {
         wakeWriter();
     }
-
-    /**
-     * Announces that the writer will read this key's record, so that its pages can be loaded from
-     * disk early.
-     */
-    default void prefetch(Key key) {}
 
     /**
      * Starts a commit in the background, and wakes the writer when it ends. Only one may run at a

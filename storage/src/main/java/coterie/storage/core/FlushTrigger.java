@@ -99,11 +99,6 @@ final class FlushTrigger {
         return isDue(now) ? 0 : firstWriteNanos + (long) (threshold * maxAgeNanos) + 1 - now;
     }
 
-    /** Whether a limit is reached, so that writes must wait for the flush in progress. */
-    boolean isFull() {
-        return fillRatio() >= 1;
-    }
-
     /**
      * Returns the highest used fraction of the three limits: memtable bytes, rows and log bytes.
      */

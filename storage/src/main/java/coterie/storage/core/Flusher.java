@@ -40,6 +40,12 @@ public final class Flusher {
     /** A chunk of this many rows frees too few pages to be worth the syncs of splitting it. */
     static final int UNSPLIT_CHUNK_ROWS = 4_096;
 
+    /**
+     * A chunk that has spent this long on its rows takes no more, because the writer may be waiting
+     * for it.
+     */
+    static final long MAX_CHUNK_NANOS = 250_000_000;
+
     public static final int PAGE_BYTES = 4 << 10;
 
     /**
@@ -104,6 +110,7 @@ public final class Flusher {
 
         private Memtable.@Nullable Batch batch;
         private int storedRows;
+        private volatile double progress;
         private boolean hasFailed;
 
         MemtableFlush(Memtable frozen, ShardState state, boolean isUrgent) {
@@ -115,7 +122,6 @@ public final class Flusher {
 
         /** Returns how long the next chunk can wait. Call it only between chunks. */
         long pacingDelayNanos() {
-            double progress = batch == null ? 0 : (double) storedRows / batch.size();
             if (isUrgent
                     || isFlushRequested.get()
                     || FLUSH_TO_FILL_RATE_RATIO * trigger.fillRatio() >= progress) {
@@ -136,40 +142,69 @@ public final class Flusher {
             // Set the flag before reading snapshotRequests, so that either a concurrent snapshot
             // sees the flag or this thread sees its request.
             isPartiallyFlushed = true;
-            int end = snapshotRequests.get() > 0 ? rows.size() : chunkEnd(rows, minProgress);
-            boolean isLast = end == rows.size();
-            int from = storedRows;
-            TreeCheckpoint unsaved = checkpoint;
-            checkpoint = null;
-            Consumer<Transaction> chunk =
-                    transaction -> {
-                        if (unsaved != null) {
-                            unsaved.save(transaction);
-                        }
-                        rows.store(from, end, transaction);
-                    };
-            isPartiallyFlushed = storedRows > 0 || !isLast;
-            if (isLast) {
-                tables.commit(chunk, state);
-            } else if (from == 0) {
-                tables.commitChunk(chunk, state.commitNumber());
-            } else {
-                tables.commitLaterChunk(chunk);
+            boolean isAtomic = snapshotRequests.get() > 0;
+            int end = isAtomic ? rows.size() : chunkEnd(rows, minProgress);
+            Chunk chunk =
+                    new Chunk(rows, isAtomic ? end : Math.min(end, storedRows + chunkRows), end);
+            isPartiallyFlushed = storedRows > 0 || chunk.minEnd < rows.size();
+            tables.checksums().commit(chunk);
+            storedRows = chunk.end;
+            progress = (double) storedRows / Math.max(1, rows.size());
+            isPartiallyFlushed = storedRows < rows.size();
+        }
+
+        /** One transaction. Its first run decides where it ends, and a repetition does the same. */
+        private final class Chunk implements Consumer<Transaction> {
+            private final Memtable.Batch rows;
+            private final int from = storedRows;
+            private final @Nullable TreeCheckpoint unsaved = checkpoint;
+            private int minEnd;
+            private int end;
+
+            Chunk(Memtable.Batch rows, int minEnd, int maxEnd) {
+                this.rows = rows;
+                this.minEnd = minEnd;
+                this.end = maxEnd;
+                checkpoint = null;
             }
-            storedRows = end;
-            isPartiallyFlushed = !isLast;
+
+            @Override
+            public void accept(Transaction transaction) {
+                if (unsaved != null) {
+                    unsaved.save(transaction);
+                }
+                long deadline = runtime.nanos() + MAX_CHUNK_NANOS;
+                end =
+                        rows.store(
+                                from,
+                                end,
+                                transaction,
+                                row ->
+                                        row >= minEnd
+                                                && row % chunkRows == 0
+                                                && runtime.nanos() - deadline > 0);
+                minEnd = end;
+                if (end == rows.size()) {
+                    Tables.finishFlush(transaction, state);
+                } else if (from == 0) {
+                    Tables.beginFlush(transaction, state.commitNumber());
+                }
+            }
         }
 
         /**
          * After a failure, chunks stay small even if the writer is waiting. Each chunk can reuse
          * the pages that earlier chunks freed, while one large transaction needs new pages for all
-         * rows. This is not used during a backup, when LMDB cannot reuse pages.
+         * rows. During a backup, LMDB reuses no pages, so chunks are as large as they may be.
          */
         private int chunkEnd(Memtable.Batch rows, double minProgress) {
             if (hasFailed) {
                 return rows.chunkEnd(storedRows, (long) chunkRows * PAGE_BYTES);
             }
-            long dueRows = (long) (minProgress * rows.size()) - storedRows;
+            long dueRows =
+                    tables.isPinned()
+                            ? rows.size()
+                            : (long) (minProgress * rows.size()) - storedRows;
             int maxRows = Math.max(UNSPLIT_CHUNK_ROWS, rows.size() / MIN_CHUNKS_OF_LARGE_FLUSH);
             return Math.min(rows.size(), storedRows + Math.clamp(dueRows, chunkRows, maxRows));
         }
@@ -213,8 +248,8 @@ public final class Flusher {
     }
 
     /**
-     * Handles a finished commit, and starts the next chunk or flush if it is due. Waits for the
-     * whole flush only if the active memtable is full.
+     * Handles a finished commit, and starts the next chunk or flush if it is due. Waits while the
+     * flush is too far behind.
      *
      * @param state the shard's state after the last synced group
      */
@@ -222,8 +257,11 @@ public final class Flusher {
         if (runningCommit != null && runningCommit.isDone()) {
             boolean _ = awaitChunk();
         }
-        if (isFlushing() && !isDiskFull && trigger.isFull()) {
-            boolean _ = awaitFlush();
+        while (!isDiskFull && isTooFarBehind()) {
+            if (runningCommit == null) {
+                submitChunk(true);
+            }
+            boolean _ = awaitChunk();
         }
         if (canTrimLog && trigger.nanosUntilIdle(runtime.nanos()) == 0) {
             canTrimLog = false;
@@ -237,6 +275,14 @@ public final class Flusher {
         } else {
             startFlush(state);
         }
+    }
+
+    /**
+     * The second half of the active memtable fills only as the flush advances. If the disk is too
+     * slow, writes thus wait often and briefly, and not once for the rest of the flush.
+     */
+    private boolean isTooFarBehind() {
+        return currentFlush != null && trigger.fillRatio() >= (1 + currentFlush.progress) / 2;
     }
 
     /** Freezes the active memtable and starts flushing it. No flush may be in progress. */

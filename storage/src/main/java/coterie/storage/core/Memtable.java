@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -262,17 +263,51 @@ final class Memtable implements Overlay {
 
         /** Stores the rows with indexes in {@code [from, to)}. */
         void store(int from, int to, Transaction transaction) {
+            var _ = store(from, to, transaction, _ -> false);
+        }
+
+        /** Also stops before the first index that the predicate accepts, and returns its end. */
+        int store(int from, int to, Transaction transaction, IntPredicate stopsAt) {
             int sectionStart = 0;
             for (TableRows section : sections) {
+                ShardTable table = section.table();
+                int start = Math.max(from - sectionStart, 0);
                 int end = Math.min(to - sectionStart, section.rows().length);
-                for (int i = Math.max(from - sectionStart, 0); i < end; i++) {
+                for (int i = start; i < end; i++) {
+                    if (stopsAt.test(sectionStart + i)) {
+                        return sectionStart + i;
+                    }
+                    if ((i - start) % UpcomingReads.STEP == 0) {
+                        transaction.expect(
+                                upcoming(section, i, Math.min(end, i + UpcomingReads.STEP)));
+                    }
                     byte[] key = arena.key(section.rows()[i]);
-                    if (section.table() == ShardTable.RECORDS) {
+                    if (table == ShardTable.RECORDS) {
                         storeIndexRows(key, transaction);
                     }
-                    store(section.table(), key, transaction);
+                    store(table, key, transaction);
                 }
                 sectionStart += section.rows().length;
+            }
+            return to;
+        }
+
+        private UpcomingReads upcoming(TableRows section, int from, int to) {
+            return UpcomingReads.of(
+                    () -> Arrays.stream(section.rows(), from, to).mapToObj(arena::key),
+                    key -> view -> rehearse(view, section.table(), key));
+        }
+
+        /** Finds the leaves that storing a row will change. */
+        private void rehearse(SortedTables.View view, ShardTable table, byte[] key) {
+            view.touch(table, key);
+            if (table == ShardTable.RECORDS) {
+                if (rows(ShardTable.TOMBSTONES).find(key) != RowArena.NONE) {
+                    view.touch(ShardTable.TOMBSTONES, key);
+                }
+                if (arena.value(rows(table).find(key)) == null) {
+                    view.touch(ShardTable.LISTING, KeyCodec.listingKeyOf(key));
+                }
             }
         }
 

@@ -168,6 +168,15 @@ final class PageReader {
         List<ChangeScan.Entry> entries = new ArrayList<>();
         long bytes = 0;
         int dotCount = 0;
+        view.expect(
+                UpcomingReads.ofRows(
+                        ShardTable.RECORDS,
+                        () ->
+                                page.entries().stream()
+                                        .map(entry ->
+                                                KeyCodec.recordKey(
+                                                        partitioner.of(entry.key()),
+                                                        entry.key()))));
         for (ChangeScan.Entry entry : page.entries()) {
             if (bytes >= MAX_LISTING_PAGE_BYTES || dotCount >= MAX_CONTEXT_DOTS) {
                 return new ChangeScan.Result(
@@ -255,6 +264,8 @@ final class PageReader {
                                 row -> row.length == exactKey.length));
             }
         }
+        view.expect(
+                UpcomingReads.ofRows(ShardTable.REGISTERS, () -> ranges.stream().map(Range::from)));
         List<RegisterRowScan.Entry> entries = new ArrayList<>();
         long bytes = 0;
         for (Range range : ranges) {
@@ -303,6 +314,14 @@ final class PageReader {
     }
 
     private List<PurgeLookup.Entry> purgeable(PurgeLookup lookup) {
+        view.expect(
+                UpcomingReads.of(
+                        () ->
+                                lookup.keys().stream()
+                                        .map(key -> KeyCodec.recordKey(lookup.partition(), key)),
+                        key ->
+                                UpcomingReads.row(ShardTable.TOMBSTONES, key)
+                                        .andThen(UpcomingReads.row(ShardTable.RECORDS, key))));
         List<PurgeLookup.Entry> entries = new ArrayList<>();
         for (Key key : lookup.keys()) {
             byte[] recordKey = KeyCodec.recordKey(lookup.partition(), key);
@@ -414,8 +433,18 @@ final class PageReader {
                         ShardTable.HINT_ORDER,
                         RowKeys.hintTargetPrefix(scan.target()),
                         RowKeys.hintOrder(scan.target(), scan.afterOrder()));
+        IndexLookups lookups =
+                new IndexLookups(
+                        view,
+                        ShardTable.HINT_ORDER,
+                        false,
+                        ShardTable.HINTS,
+                        (entry, value) -> hintKey(scan, range, entry, value));
+        view.expect(lookups);
+        int[] remaining = {scan.maxHints()};
         Decoder<HintScan.Entry, Long> decoder =
                 (row, value) -> {
+                    lookups.onEntry(row, --remaining[0]);
                     long order = ByteBuffer.wrap(row).getLong(row.length - Long.BYTES);
                     corruptOrders.add(order); // removed again if decoding succeeds
                     HintCodec.OrderIndexRow indexRow = HintCodec.decodeRow(value);
@@ -437,5 +466,16 @@ final class PageReader {
             SideTableReader.findHintsByOrder(rows, scan.target(), corruptOrders, onCorruptHint);
         }
         return page;
+    }
+
+    private static byte @Nullable [] hintKey(
+            HintScan scan, Range range, byte[] entry, ByteBuffer value) {
+        try {
+            return Arrays.mismatch(entry, range.prefix()) == range.prefix().length
+                    ? RowKeys.hint(new Slot.Hint(scan.target(), HintCodec.decodeRow(value).key()))
+                    : null;
+        } catch (MalformedException _) {
+            return null;
+        }
     }
 }

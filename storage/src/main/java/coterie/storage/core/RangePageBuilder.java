@@ -43,6 +43,11 @@ final class RangePageBuilder<V> {
         this.keyOfRow = keyOfRow;
     }
 
+    /** How many more keys with values the page can take at most. */
+    int remainingRows() {
+        return scan.maxRows() - storedEntries;
+    }
+
     boolean isFull() {
         boolean hasProgress = lastKey != null || deletedRowsRead > 0;
         return hasProgress

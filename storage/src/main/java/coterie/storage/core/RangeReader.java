@@ -196,6 +196,15 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
                                     prefix,
                                     keys.reverse() ? upper : lower,
                                     keys.reverse())) {
+                IndexLookups lookups =
+                        lookups(
+                                view,
+                                table,
+                                keys,
+                                entry -> cache.contains(entry) ? keyOf.apply(entry) : null);
+                if (isIndex) {
+                    view.expect(lookups);
+                }
                 while (cursor.next() && cache.contains(cursor.key())) {
                     byte[] row = cursor.key();
                     ByteBuffer value = cursor.value();
@@ -205,6 +214,7 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
                     if (page.isFull()) {
                         return page.build(true);
                     }
+                    lookups.onEntry(row, page.remainingRows() - 1);
                     Key key = keyOf.apply(row);
                     byte[] recordKey = isIndex ? KeyCodec.recordKey(keys.partition(), key) : row;
                     Position at =
@@ -226,6 +236,22 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
             }
             return page.build(false);
         }
+    }
+
+    private static IndexLookups lookups(
+            ReadView view,
+            ShardTable index,
+            KeyRange keys,
+            Function<byte[], @Nullable Key> keyInRange) {
+        return new IndexLookups(
+                view,
+                index,
+                keys.reverse(),
+                index == ShardTable.LISTING ? ShardTable.RECORDS : ShardTable.REGISTERS,
+                (entry, _) -> {
+                    Key key = keyInRange.apply(entry);
+                    return key == null ? null : KeyCodec.recordKey(keys.partition(), key);
+                });
     }
 
     /**

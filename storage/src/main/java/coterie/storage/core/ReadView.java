@@ -92,6 +92,15 @@ final class ReadView implements AutoCloseable, Rows {
         return hasChecksums ? new VerifyingCursor(view, table) : view.cursor(table);
     }
 
+    SortedTables.Cursor unverifiedCursor(ShardTable table) {
+        return view.cursor(table);
+    }
+
+    /** See {@link SortedTables.View#expect}. */
+    void expect(UpcomingReads reads) {
+        view.expect(reads);
+    }
+
     @Override
     public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
         return hasChecksums ? tables.checksums().get(view, table, key) : view.get(table, key);

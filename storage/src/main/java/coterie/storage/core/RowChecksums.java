@@ -229,5 +229,10 @@ final class RowChecksums {
             target.clear(table);
             updates.computeIfAbsent(table, ChecksumUpdate::new).clear();
         }
+
+        @Override
+        public void expect(UpcomingReads reads) {
+            target.expect(reads);
+        }
     }
 }

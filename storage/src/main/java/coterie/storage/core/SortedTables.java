@@ -47,6 +47,14 @@ public interface SortedTables extends AutoCloseable {
          * view. Only one cursor of the checksums may be open, and it must begin with a seek.
          */
         Cursor cursor(ShardTable table);
+
+        /** Reads the pages that a change of the row needs, which exclude most of a large value. */
+        default void touch(ShardTable table, byte[] key) {
+            var _ = get(table, key);
+        }
+
+        /** Announces reads of this open view, in the place of those that were announced before. */
+        default void expect(UpcomingReads reads) {}
     }
 
     /**
@@ -92,6 +100,9 @@ public interface SortedTables extends AutoCloseable {
 
         /** Removes all rows. */
         void clear(ShardTable table);
+
+        /** Announces the rows that the following changes affect, as reads of the last commit. */
+        default void expect(UpcomingReads reads) {}
     }
 
     View view(Reader reader);
@@ -124,6 +135,13 @@ public interface SortedTables extends AutoCloseable {
      *     very end of the sync
      */
     void commit(Consumer<Transaction> changes) throws IOException;
+
+    /**
+     * Whether a backup holds a view open, so that commits cannot reuse the pages that they free.
+     */
+    default boolean isPinned() {
+        return false;
+    }
 
     /** Returns the space usage of the last commit. It never waits for the disk. */
     TableUsage usage();

@@ -113,33 +113,33 @@ public final class Tables {
         checksums.commit(checkpoint::save);
     }
 
-    /** Stores the last chunk of a flush, together with the state. */
+    /** Stores rows together with the state, as a whole flush. */
     void commit(Consumer<Transaction> rows, ShardState state) throws IOException {
-        write(
-                state,
-                transaction -> {
-                    rows.accept(transaction);
-                    transaction.remove(ShardTable.SHARD, PARTIAL_FLUSH_KEY);
-                });
+        checksums.commit(rows.andThen(transaction -> finishFlush(transaction, state)));
     }
 
-    /**
-     * Stores one chunk of a flush, and a marker that recovery must find all log entries up to
-     * {@code lastCommit}.
-     */
+    /** Ends the last chunk of a flush. */
+    static void finishFlush(Transaction transaction, ShardState state) {
+        transaction.remove(ShardTable.SHARD, PARTIAL_FLUSH_KEY);
+        transaction.putOrRemove(ShardTable.SHARD, STATE_KEY, state.encode());
+    }
+
+    /** Stores a marker that recovery must find all log entries up to {@code lastCommit}. */
+    static void beginFlush(Transaction transaction, long lastCommit) {
+        transaction.putOrRemove(
+                ShardTable.SHARD,
+                PARTIAL_FLUSH_KEY,
+                ByteBuffer.allocate(Long.BYTES).putLong(lastCommit).array());
+    }
+
+    /** Stores one chunk of a flush, together with the marker of {@link #beginFlush}. */
     void commitChunk(Consumer<Transaction> rows, long lastCommit) throws IOException {
-        checksums.commit(transaction -> {
-            rows.accept(transaction);
-            transaction.putOrRemove(
-                    ShardTable.SHARD,
-                    PARTIAL_FLUSH_KEY,
-                    ByteBuffer.allocate(Long.BYTES).putLong(lastCommit).array());
-        });
+        checksums.commit(rows.andThen(transaction -> beginFlush(transaction, lastCommit)));
     }
 
-    /** Stores a chunk whose flush has already stored its marker. */
-    void commitLaterChunk(Consumer<Transaction> rows) throws IOException {
-        checksums.commit(rows);
+    /** See {@link SortedTables#isPinned}. */
+    boolean isPinned() {
+        return store.isPinned();
     }
 
     /** Returns the last commit number of an unfinished flush, or 0 if there is none. */
@@ -220,10 +220,5 @@ public final class Tables {
         if (corruption != null) {
             throw new CorruptShardException(String.valueOf(corruption.getMessage()), corruption);
         }
-    }
-
-    /** The key to seek among the checksums, to find that of a row. */
-    public static byte[] checksumKey(ShardTable table, byte[] key) {
-        return ChecksumBlock.rowKey(table, key);
     }
 }

@@ -121,7 +121,7 @@ final class Compaction implements LmdbTables.Observer {
                     copyRows();
                     return false;
                 }
-                if (source.isBackingUp()) {
+                if (source.isPinned()) {
                     return false;
                 }
                 replaceFile();

@@ -26,26 +26,27 @@ import java.util.concurrent.TimeUnit;
  */
 public final class DirectorySnapshot implements AutoCloseable {
 
+    /** Enough for the flushes that are running when a backup is aborted. */
+    private static final long MIN_FREE_BYTES_PER_SHARD = 256L << 20;
+
     private final List<LmdbShard> shards = new ArrayList<>();
     private final List<LmdbView> views = new ArrayList<>();
 
     /** By shard. Each is dropped once it is written, because it may hold two memtables. */
     private final Map<Integer, ShardSnapshot> unwritten = new HashMap<>();
 
-    /**
-     * These flushes stay open until the snapshot closes, so that the shards flush each memtable in
-     * one LMDB transaction. Every additional transaction would leave pages that cannot be reused
-     * yet.
-     */
-    private final List<Engine.Flush> flushes = new ArrayList<>();
-
     private final List<WritePause> pauses = new ArrayList<>();
 
-    private DirectorySnapshot() {}
+    private final Path directory;
+    private long initialBytes;
+
+    private DirectorySnapshot(Path directory) {
+        this.directory = directory;
+    }
 
     /** Reserves space in the memory maps, which cannot grow while the snapshot is open. */
     static DirectorySnapshot prepare(Path directory, List<LmdbShard> shards) {
-        DirectorySnapshot snapshot = new DirectorySnapshot();
+        DirectorySnapshot snapshot = new DirectorySnapshot(directory);
         try {
             for (LmdbShard shard : shards) {
                 snapshot.shards.add(shard);
@@ -64,12 +65,17 @@ public final class DirectorySnapshot implements AutoCloseable {
 
     /** Takes the snapshot without delaying writes. Each shard then has its own point in time. */
     public void flush() throws IOException {
-        for (LmdbShard shard : shards) {
-            shard.requireIntact();
-            flushes.add(shard.engine().flush());
+        List<Engine.Flush> flushes = new ArrayList<>();
+        try {
+            for (LmdbShard shard : shards) {
+                shard.requireIntact();
+                flushes.add(shard.engine().flush());
+            }
+            LmdbShard.awaitFlushes(flushes);
+            flushes.forEach(flush -> openNextView(flush.snapshot()));
+        } finally {
+            flushes.forEach(Engine.Flush::close);
         }
-        LmdbShard.awaitFlushes(flushes);
-        flushes.forEach(flush -> openNextView(flush.snapshot()));
     }
 
     /**
@@ -109,6 +115,7 @@ public final class DirectorySnapshot implements AutoCloseable {
         view.open();
         unwritten.put(views.size(), snapshot);
         views.add(view);
+        initialBytes += view.commit().pages().endBytes();
     }
 
     public int shardCount() {
@@ -126,9 +133,22 @@ public final class DirectorySnapshot implements AutoCloseable {
         return rows;
     }
 
-    /** Whether a shard is waiting for this snapshot to close. If so, the reader must abort. */
+    /** Whether writes need this snapshot to close, now or soon. If so, the reader must abort. */
     public boolean isBlockingShard() {
-        return views.stream().anyMatch(LmdbView::hasWaiters);
+        return views.stream().anyMatch(LmdbView::hasWaiters) || isFillingDisk();
+    }
+
+    /** On a small disk, the files may grow until they have taken half of the free space. */
+    private boolean isFillingDisk() {
+        long grownBytes = -initialBytes;
+        long freeBytes = Long.MAX_VALUE;
+        for (LmdbShard shard : shards.subList(0, views.size())) {
+            grownBytes += shard.tables().endBytes();
+            freeBytes = Math.min(freeBytes, shard.tables().mapBytes() - shard.tables().endBytes());
+        }
+        return grownBytes > 0
+                && Math.min(freeBytes, directory.toFile().getUsableSpace())
+                        < Math.min(grownBytes, shards.size() * MIN_FREE_BYTES_PER_SHARD);
     }
 
     /** Call it at most once for each shard. */
@@ -141,8 +161,6 @@ public final class DirectorySnapshot implements AutoCloseable {
         var _ = resume();
         views.forEach(LmdbView::close);
         views.clear();
-        flushes.forEach(Engine.Flush::close);
-        flushes.clear();
         shards.forEach(shard -> shard.tables().endBackup());
         shards.clear();
     }

@@ -3,7 +3,6 @@ package coterie.storage.lmdb;
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardCorruption;
-import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.DiskSpace;
 import coterie.storage.core.Engine;
@@ -64,9 +63,7 @@ record LmdbShard(
             starts.cancelStart(failedStarts);
             throw e;
         }
-        Prefetcher prefetcher =
-                new Prefetcher(
-                        name, tables, key -> KeyCodec.recordKey(partitioner.of(key), key), mailbox);
+        Prefetcher prefetcher = new Prefetcher(name, tables, mailbox);
         ShardThreads threads =
                 new ShardThreads(directory, mailbox, writerPermits, wallMillis, random, prefetcher);
         try {

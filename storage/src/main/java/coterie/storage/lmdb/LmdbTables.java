@@ -8,6 +8,7 @@ import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.core.TableUsage;
+import coterie.storage.core.UpcomingReads;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -108,7 +109,8 @@ final class LmdbTables implements SortedTables {
                     views.size() < Reader.values().length
                             ? ResidentPages.MANY_SLOTS
                             : ResidentPages.FEW_SLOTS;
-            views.add(new LmdbView(this::lastCommit, new ResidentPages(slots, true)));
+            views.add(
+                    new LmdbView(this::lastCommit, new PageCache(new ResidentPages(slots, true))));
         }
         for (Reader reader : Reader.values()) {
             viewsByReader.put(reader, views.get(viewsByReader.size()));
@@ -223,9 +225,24 @@ final class LmdbTables implements SortedTables {
         LmdbView view = view(Reader.BACKGROUND);
         view.open();
         try {
+            loadRows(view.cursor(table), from, maxRows, maxBytes);
             return new PageValidator(file).check(table, from, maxRows, maxBytes);
         } finally {
             view.close();
+        }
+    }
+
+    /** A cursor loads ahead, while the validator would wait for each page. */
+    private static void loadRows(TreeCursor cursor, byte[] from, int maxRows, long maxBytes) {
+        try {
+            long bytes = 0;
+            boolean hasRow = cursor.seek(from);
+            for (int rows = 0; hasRow && rows < maxRows && bytes < maxBytes; rows++) {
+                bytes += cursor.key().remaining() + cursor.value().remaining();
+                hasRow = cursor.next();
+            }
+        } catch (CorruptShardException _) {
+            // The validator says what is wrong.
         }
     }
 
@@ -288,8 +305,8 @@ final class LmdbTables implements SortedTables {
         });
     }
 
-    /** Whether a backup is using the current file and its memory map. */
-    synchronized boolean isBackingUp() {
+    @Override
+    public synchronized boolean isPinned() {
         return activeBackups > 0;
     }
 
@@ -358,7 +375,7 @@ final class LmdbTables implements SortedTables {
         view.lock();
         try {
             PinnedCommit last = lastCommit();
-            TreeCursor.Residency loader = (address, bytes) -> view.load(last, address, bytes);
+            TreeCursor.Residency loader = view.loaderFor(last);
             last.loadRoots(loader);
             loadFreeList(last, loader);
             writeValidator = validatesWrites ? new WriteValidator(file) : null;
@@ -369,6 +386,7 @@ final class LmdbTables implements SortedTables {
                 transaction.commit();
             }
         } finally {
+            view.expect(UpcomingReads.NONE);
             view.unlock();
         }
     }
@@ -426,6 +444,11 @@ final class LmdbTables implements SortedTables {
             pages(table).beforeClear();
             table(table).drop(transaction);
         }
+
+        @Override
+        public void expect(UpcomingReads reads) {
+            view(Reader.COMMIT).expect(reads);
+        }
     }
 
     private ByteBuffer toKeyBuffer(ShardTable table, byte[] key) {
@@ -479,6 +502,11 @@ final class LmdbTables implements SortedTables {
         } finally {
             views.forEach(LmdbView::unlock);
         }
+    }
+
+    /** Makes all views that may wait use another disk. For tests. */
+    void replacePageCaches(PageCache cache) {
+        withAllViewsLocked(() -> views.forEach(view -> view.replaceCache(cache)));
     }
 
     /** Corrupts the last byte of a row. For tests. */

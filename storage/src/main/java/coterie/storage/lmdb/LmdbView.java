@@ -2,6 +2,7 @@ package coterie.storage.lmdb;
 
 import coterie.storage.ShardTable;
 import coterie.storage.core.SortedTables;
+import coterie.storage.core.UpcomingReads;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
@@ -17,16 +18,18 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Supplier<PinnedCommit> lastCommit;
-    private final ResidentPages residentPages;
+    private PageCache cache;
+    private final ReadAhead readAhead = new ReadAhead();
+    private UpcomingReads upcoming = UpcomingReads.NONE;
     private @Nullable PinnedCommit commit;
 
     /** Consecutive reads often need the same leaf of the checksums. */
     private @Nullable TreeCursor checksumCursor;
 
     /** Creates a closed view. */
-    LmdbView(Supplier<PinnedCommit> lastCommit, ResidentPages residentPages) {
+    LmdbView(Supplier<PinnedCommit> lastCommit, PageCache cache) {
         this.lastCommit = lastCommit;
-        this.residentPages = residentPages;
+        this.cache = cache;
     }
 
     @SuppressWarnings("LockNotBeforeTry") // close() unlocks
@@ -53,6 +56,7 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
         commit().release();
         commit = null;
         checksumCursor = null;
+        upcoming = UpcomingReads.NONE;
         lock.unlock();
     }
 
@@ -62,16 +66,58 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
     }
 
     @Override
+    public void expect(UpcomingReads reads) {
+        upcoming = reads;
+    }
+
+    @Override
     public void require(long address, int bytes) {
         load(commit(), address, bytes);
     }
 
-    /** Waits until a part of the map is in memory. The view must be open or locked. */
-    void load(PinnedCommit from, long address, int bytes) {
-        residentPages.setTime(System.nanoTime());
-        if (!residentPages.contains(address, bytes)) {
-            from.load(address, bytes);
+    @Override
+    public void request(long address, int bytes) {
+        cache.request(address, bytes);
+    }
+
+    @Override
+    public ReadAhead readAhead() {
+        return readAhead;
+    }
+
+    /** Loads the pages of a commit for a thread that has locked this view instead of opening it. */
+    TreeCursor.Residency loaderFor(PinnedCommit from) {
+        return new TreeCursor.Residency() {
+            @Override
+            public void require(long address, int bytes) {
+                load(from, address, bytes);
+            }
+
+            @Override
+            public void request(long address, int bytes) {
+                cache.request(address, bytes);
+            }
+
+            @Override
+            public ReadAhead readAhead() {
+                return readAhead;
+            }
+        };
+    }
+
+    private void load(PinnedCommit from, long address, int bytes) {
+        if (cache.contains(address, bytes)) {
+            return;
         }
+        readAhead.onWait();
+        UpcomingReads reads = upcoming;
+        if (!reads.equals(UpcomingReads.NONE)) {
+            cache.request(address, bytes);
+            upcoming = UpcomingReads.NONE; // they may read this view themselves
+            new Rehearsal(from, cache).run(reads);
+            upcoming = reads;
+        }
+        cache.load(from, address, bytes);
     }
 
     @Override
@@ -107,8 +153,13 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
         lock.unlock();
     }
 
+    /** The view must be locked. */
+    void replaceCache(PageCache other) {
+        cache = other;
+    }
+
     /** Another map may take the same addresses. The view must be locked. */
     void onUnmapped() {
-        residentPages.forget();
+        cache.forget();
     }
 }

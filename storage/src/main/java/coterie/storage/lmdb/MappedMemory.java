@@ -41,6 +41,9 @@ final class MappedMemory {
     private static final int PROT_READ_WRITE = 3;
     private static final int MAP_PRIVATE_FIXED_ANONYMOUS = 0x32;
 
+    /** Linux ignores what exceeds the device's read-ahead size, which is this by default. */
+    private static final int MAX_REQUEST_BYTES = 128 << 10;
+
     /** The operating system's page size. */
     static final int PAGE_BYTES = pageBytes();
 
@@ -124,11 +127,22 @@ final class MappedMemory {
      * only begin to read it.
      */
     static boolean tryLoad(long address, long bytes) {
-        if (IS_LINUX && madvise(address, bytes, MADV_POPULATE_READ)) {
-            return true;
+        // Otherwise the pages would be read one after another.
+        if (bytes > PAGE_BYTES || !IS_LINUX) {
+            startLoading(address, bytes);
         }
-        var _ = madvise(address, bytes, MADV_WILLNEED);
-        return false;
+        return IS_LINUX && madvise(address, bytes, MADV_POPULATE_READ);
+    }
+
+    /** Begins to read a range. If that fails, the pages just stay absent. */
+    static void startLoading(long address, long bytes) {
+        for (long done = 0; done < bytes; done += MAX_REQUEST_BYTES) {
+            var _ =
+                    madvise(
+                            address + done,
+                            Math.min(MAX_REQUEST_BYTES, bytes - done),
+                            MADV_WILLNEED);
+        }
     }
 
     private static boolean madvise(long address, long bytes, int advice) {

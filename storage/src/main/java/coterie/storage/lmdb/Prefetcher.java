@@ -1,10 +1,7 @@
 package coterie.storage.lmdb;
 
-import coterie.ring.Key;
 import coterie.storage.Mailbox;
-import coterie.storage.ShardTable;
 import coterie.storage.StorageStatistics.SlowReads;
-import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.WouldBlockException;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -14,7 +11,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,30 +34,17 @@ final class Prefetcher {
      */
     static final int MAX_ATTEMPTS = 32;
 
-    /** This many writes are checked after a check has found a record on the disk. */
-    private static final int CHECKS_AFTER_MISS = 1_024;
-
-    /** Otherwise only one write in this many is checked. */
-    private static final int WRITES_PER_CHECK = 64;
-
     private static final System.Logger LOG = System.getLogger(Prefetcher.class.getName());
     private static final long IDLE_SECONDS = 10;
 
-    private final Function<Key, byte[]> keyEncoder;
     private final Mailbox mailbox;
     private final ResidentView residentView;
     private final BlockingQueue<LmdbView> views;
     private final ThreadPoolExecutor threads;
     private final LongAdder deferredReads = new LongAdder();
     private final LongAdder droppedReads = new LongAdder();
-    private int writesUntilCheck;
-    private int remainingChecks;
 
-    /**
-     * @param keyEncoder encodes a key as its table key
-     */
-    Prefetcher(String name, LmdbTables tables, Function<Key, byte[]> keyEncoder, Mailbox mailbox) {
-        this.keyEncoder = keyEncoder;
+    Prefetcher(String name, LmdbTables tables, Mailbox mailbox) {
         this.mailbox = mailbox;
         this.residentView = tables.pointReadView();
         this.views = new ArrayBlockingQueue<>(THREADS, false, tables.prefetchViews());
@@ -107,34 +90,6 @@ final class Prefetcher {
         if (result != null) {
             listener.accept(result);
         }
-    }
-
-    /**
-     * Loads a record that the writer will read. Otherwise the writer would wait for the disk once
-     * for each record of a batch. Must be called on the event loop.
-     */
-    void prefetchForWrite(Key key) {
-        if (--writesUntilCheck > 0) {
-            return;
-        }
-        try {
-            if (residentView.tryOpen()) {
-                try {
-                    RowPages.touchRow(residentView, ShardTable.RECORDS, keyEncoder.apply(key));
-                } finally {
-                    residentView.close();
-                }
-            }
-        } catch (WouldBlockException obstacle) {
-            remainingChecks = CHECKS_AFTER_MISS;
-            if (threads.getQueue().size() < MAX_QUEUED_READS / 2) {
-                trySubmit(() -> tryAwait(obstacle));
-            }
-        } catch (CorruptShardException _) {
-            // The writer reads the same page, and stops the shard.
-        }
-        writesUntilCheck = remainingChecks > 0 ? 1 : WRITES_PER_CHECK;
-        remainingChecks = Math.max(0, remainingChecks - 1);
     }
 
     SlowReads slowReads() {

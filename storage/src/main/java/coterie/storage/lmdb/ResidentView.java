@@ -2,6 +2,7 @@ package coterie.storage.lmdb;
 
 import coterie.storage.ShardTable;
 import coterie.storage.core.SortedTables;
+import coterie.storage.core.UpcomingReads;
 import coterie.storage.core.WouldBlockException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -131,10 +132,19 @@ final class ResidentView implements SortedTables.View {
                         table,
                         (address, bytes) -> {
                             if (!residentPages.contains(address, bytes)) {
-                                throw new WouldBlockException(
-                                        view -> RowPages.loadRow(view, table, key));
+                                throw new WouldBlockException(view -> loadRow(view, table, key));
                             }
                         });
+    }
+
+    /** Brings a row into memory, through a view that is closed. */
+    static void loadRow(SortedTables.View view, ShardTable table, byte[] key) {
+        view.open();
+        try {
+            UpcomingReads.row(table, key).accept(view);
+        } finally {
+            view.close();
+        }
     }
 
     /** A point read uses a cursor only to seek a row's checksum. */

@@ -1,6 +1,5 @@
 package coterie.storage.lmdb;
 
-import coterie.ring.Key;
 import coterie.storage.DiskProbe;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageStatistics.SlowReads;
@@ -201,11 +200,6 @@ final class ShardThreads implements EngineRuntime {
     @Override
     public void wakeWriterSoon() {
         mailbox.post(this::wakeWriter);
-    }
-
-    @Override
-    public void prefetch(Key key) {
-        prefetcher.prefetchForWrite(key);
     }
 
     @Override

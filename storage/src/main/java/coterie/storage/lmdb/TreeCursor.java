@@ -27,18 +27,41 @@ final class TreeCursor implements SortedTables.Cursor {
     interface Residency {
         /** Returns only if the memory can be read without the disk. It begins with a page. */
         void require(long address, int bytes);
+
+        /** Begins to load memory that a scan will need. */
+        default void request(long address, int bytes) {}
+
+        default @Nullable ReadAhead readAhead() {
+            return null;
+        }
     }
 
     /** A branch page on the way to the current leaf, and the child that leads there. */
     record Branch(@Nullable Branch parent, long number, int index, int size, int depth) {
         Branch beforeFirstChild() {
-            return new Branch(parent, number, -1, size, depth);
+            return at(-1);
+        }
+
+        Branch at(int child) {
+            return new Branch(parent, number, child, size, depth);
+        }
+
+        /** Whether the other leads to the next child in the whole tree. */
+        boolean precedes(Branch other) {
+            return number == other.number
+                    ? index + 1 == other.index
+                    : index == size - 1
+                            && other.index == 0
+                            && parent != null
+                            && other.parent != null
+                            && parent.precedes(other.parent);
         }
     }
 
     private final MappedPages pages;
     private final Residency residency;
     private final long root;
+    private final @Nullable ReadAhead readAhead;
 
     private @Nullable Branch parent;
     private ByteBuffer page = EMPTY;
@@ -51,7 +74,16 @@ final class TreeCursor implements SortedTables.Cursor {
 
     private int keyBytes;
 
+    /** The direction of the step to the current row, or 0 after a search or a read of its value. */
+    private int lastStep;
+
     TreeCursor(MappedPages pages, Residency residency, long root) {
+        this(pages, residency, root, residency.readAhead());
+    }
+
+    private TreeCursor(
+            MappedPages pages, Residency residency, long root, @Nullable ReadAhead readAhead) {
+        this.readAhead = readAhead;
         this.pages = pages;
         this.residency = residency;
         this.root = root;
@@ -68,12 +100,22 @@ final class TreeCursor implements SortedTables.Cursor {
             index = 0;
             return false;
         }
+        lastStep = 0;
         if (size == 0 || compare(size - 1, key) < 0 || compare(0, key) > 0) {
+            Branch previous = parent;
+            long previousLeaf = number;
             parent = null;
             enter(root);
             while (!isLeaf()) {
                 // The first node of a branch has no key.
                 enterChild(firstNode(1, key, false) - 1);
+            }
+            // Searches for ascending keys are a scan too, such as those for a scan's checksums.
+            if (readAhead != null
+                    && previous != null
+                    && parent != null
+                    && previous.precedes(parent)) {
+                readAhead.onNextLeaf(this, previousLeaf, 1);
             }
         }
         index = firstNode(0, key, true);
@@ -82,7 +124,7 @@ final class TreeCursor implements SortedTables.Cursor {
 
     @Override
     public boolean seek(byte[] key) {
-        return find(key) || index < size || leave(parent, 1);
+        return find(key) || index < size || enterNextLeaf(1);
     }
 
     @Override
@@ -103,11 +145,112 @@ final class TreeCursor implements SortedTables.Cursor {
 
     private boolean step(int direction) {
         index = Math.clamp((long) index + direction, -1, size);
+        lastStep = direction;
         if (index < 0 || index == size) {
-            return leave(parent, direction);
+            return enterNextLeaf(direction);
         }
         moveTo(index);
         return true;
+    }
+
+    private boolean enterNextLeaf(int direction) {
+        long previousLeaf = number;
+        boolean exists = leave(parent, direction);
+        if (exists && readAhead != null) {
+            readAhead.onNextLeaf(this, previousLeaf, direction);
+        }
+        return exists;
+    }
+
+    /** Requests the leaves after the first {@code skipped} beside this one, up to a distance. */
+    void requestLeaves(int direction, int skipped, int distance) {
+        TreeCursor scout = new TreeCursor(pages, residency, root, null);
+        long first = 0;
+        int count = 0;
+        try {
+            Branch branch = parent;
+            for (int i = 0;
+                    i < distance && (branch = scout.beside(branch, direction)) != null;
+                    i++) {
+                if (i >= skipped) {
+                    long leaf = scout.childOf(branch);
+                    if (leaf != first + count && leaf != first - 1) {
+                        request(first, count * pages.pageBytes());
+                        count = 0;
+                    }
+                    first = count++ == 0 ? leaf : Math.min(first, leaf);
+                }
+            }
+        } catch (CorruptShardException _) {
+            // The scan reports it, if it gets that far.
+        }
+        request(first, count * pages.pageBytes());
+    }
+
+    /** Returns the branch that leads to the next page of the same level, without reading that. */
+    private @Nullable Branch beside(@Nullable Branch branch, int direction) {
+        if (branch == null) {
+            return null;
+        }
+        int sibling = branch.index() + direction;
+        if (sibling >= 0 && sibling < branch.size()) {
+            return branch.at(sibling);
+        }
+        Branch above = beside(branch.parent(), direction);
+        if (above == null) {
+            return null;
+        }
+        Branch afterwards = beside(above, direction);
+        if (afterwards != null) {
+            request(childOf(afterwards), pages.pageBytes());
+        }
+        enter(childOf(above));
+        return new Branch(above, number, direction > 0 ? 0 : size - 1, size, branch.depth());
+    }
+
+    private long childOf(Branch branch) {
+        if (number != branch.number()) {
+            enter(branch.number());
+        }
+        return child(branch.index());
+    }
+
+    /**
+     * Requests the large values of the following rows, apart from their first {@code skipped}
+     * pages. Returns the number of pages that are then requested.
+     *
+     * @param leaves how many further leaves may be searched for such values
+     */
+    int requestValues(int direction, int skipped, int maxPages, int leaves) {
+        TreeCursor scout = new TreeCursor(pages, residency, root, null);
+        int count = 0;
+        try {
+            scout.enter(number);
+            scout.parent = parent;
+            scout.index = index;
+            for (int crossed = 0; count < maxPages; ) {
+                boolean isAtEdge = scout.index == (direction > 0 ? scout.size - 1 : 0);
+                if ((isAtEdge && crossed++ >= leaves) || !scout.step(direction)) {
+                    break;
+                }
+                if (scout.flags() != 0) {
+                    int bytes = HEADER_BYTES + scout.valueBytes();
+                    if (count >= skipped) {
+                        request(scout.firstOverflowPage(), bytes);
+                    }
+                    count += Math.ceilDiv(bytes, pages.pageBytes());
+                }
+            }
+        } catch (CorruptShardException _) {
+            // The scan reports it, if it gets that far.
+        }
+        return count;
+    }
+
+    private void request(long first, int bytes) {
+        if (bytes > 0 && pages.contains(first, bytes)) {
+            residency.request(pages.addressOf(first), bytes);
+        }
     }
 
     /**
@@ -144,8 +287,12 @@ final class TreeCursor implements SortedTables.Cursor {
         int depth = parent == null ? 1 : parent.depth() + 1;
         require(page.getChar(10) == LmdbPage.BRANCH && depth < PageValidator.MAX_DEPTH);
         parent = new Branch(parent, number, child, size, depth);
-        moveTo(child);
-        enter((long) flags() << Integer.SIZE | Integer.toUnsignedLong(page.getInt(node)));
+        enter(child(child));
+    }
+
+    private long child(int position) {
+        moveTo(position);
+        return (long) flags() << Integer.SIZE | Integer.toUnsignedLong(page.getInt(node));
     }
 
     private void enter(long next) {
@@ -227,13 +374,28 @@ final class TreeCursor implements SortedTables.Cursor {
 
     @Override
     public ByteBuffer value() {
-        int length = page.getInt(node);
-        require(length >= 0 && length < MappedPages.WINDOW_BYTES - HEADER_BYTES);
+        int length = valueBytes();
         if (flags() == 0) {
             require(keyEnd() + length <= page.limit());
             return page.slice(keyEnd(), length);
         }
+        if (lastStep != 0 && readAhead != null) {
+            readAhead.onLargeValue(
+                    this, Math.ceilDiv(HEADER_BYTES + length, pages.pageBytes()), lastStep);
+            lastStep = 0;
+        }
         return overflowPages(length).slice(HEADER_BYTES, length);
+    }
+
+    private int valueBytes() {
+        int length = page.getInt(node);
+        require(length >= 0 && length < MappedPages.WINDOW_BYTES - HEADER_BYTES);
+        return length;
+    }
+
+    private long firstOverflowPage() {
+        require(flags() == LmdbPage.LARGE_VALUE && keyEnd() + Long.BYTES <= page.limit());
+        return page.getLong(keyEnd());
     }
 
     /** Reads as much of the value as LMDB needs to free it. */
@@ -248,8 +410,7 @@ final class TreeCursor implements SortedTables.Cursor {
      * header cannot be repaired in place.
      */
     private ByteBuffer overflowPages(int valueBytes) {
-        require(flags() == LmdbPage.LARGE_VALUE && keyEnd() + Long.BYTES <= page.limit());
-        long first = page.getLong(keyEnd());
+        long first = firstOverflowPage();
         ByteBuffer bytes = read(first, HEADER_BYTES + valueBytes);
         LmdbPage.requireHeader(first, bytes, LmdbPage.OVERFLOW);
         long claimedBytes = (long) bytes.getInt(12) * pages.pageBytes();

@@ -75,13 +75,13 @@ class FlushTriggerTest {
         WriteBuffers buffers = new WriteBuffers(false, 0, new KeyedHash(1));
         FlushTrigger largeTrigger = new FlushTrigger(buffers, 1L << 30, new SplittableRandom(1), 0);
         for (int row = 0; row < FlushTrigger.MAX_ROWS; row++) {
-            assertThat(largeTrigger.isFull()).isFalse();
+            assertThat(largeTrigger.fillRatio()).isLessThan(1);
             MemtableTest.put(buffers, "k" + row, null);
             MemtableTest.sync(buffers);
         }
 
         assertThat(largeTrigger.isDue(0)).isTrue();
-        assertThat(largeTrigger.isFull()).isTrue();
+        assertThat(largeTrigger.fillRatio()).isEqualTo(1);
     }
 
     @Test
@@ -90,9 +90,9 @@ class FlushTriggerTest {
         trigger.beforeAppend(0);
         trigger.afterAppend(limit - 1);
         assertThat(trigger.isDue(0)).isTrue();
-        assertThat(trigger.isFull()).isFalse();
+        assertThat(trigger.fillRatio()).isLessThan(1);
         trigger.afterAppend(1);
-        assertThat(trigger.isFull()).isTrue();
+        assertThat(trigger.fillRatio()).isEqualTo(1);
         trigger.onFlushStarted();
         assertThat(trigger.isDue(FlushTrigger.AGE_STEP_NANOS * 4 / 5 - 1)).isFalse();
         assertThat(trigger.isDue(FlushTrigger.AGE_STEP_NANOS)).isTrue();

@@ -38,6 +38,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests flushes that take several chunks (transactions), and the commit log's use of disk space.
@@ -312,6 +314,33 @@ class FlusherTest {
         writeAndFlushChunks(2);
 
         assertThat(shard.engine().statistics().keys()).isEqualTo(KEYS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {512 << 10, 5 << 20})
+    void writesWaitForASlowFlushOftenAndBriefly(int memtableBytes) {
+        shard =
+                new SimulatedHarness(
+                        new EngineHarness.Bounds(4_096, 1L << 30, 0),
+                        Durability.SYNC,
+                        memtableBytes,
+                        1);
+        shard.setNanosPerClockRead(Flusher.MAX_CHUNK_NANOS + 1);
+        int groups = memtableBytes / 100 / KEYS;
+
+        int mostFlushedDuringAWait = 0;
+        for (int group = 0; group < groups; group++) {
+            int before = flushedRecords();
+            write(group + "-");
+            mostFlushedDuringAWait = Math.max(mostFlushedDuringAWait, flushedRecords() - before);
+        }
+
+        assertThat(flushedRecords()).isGreaterThan(groups * KEYS / 4);
+        // Twice the rows of a group, each of which also has a row in the listing.
+        assertThat(mostFlushedDuringAWait)
+                .isLessThanOrEqualTo(4 * KEYS + 2 * Flusher.PACED_CHUNK_ROWS);
+        shard.crash();
+        assertThat(shard.engine().statistics().keys()).isEqualTo((long) groups * KEYS);
     }
 
     @Test

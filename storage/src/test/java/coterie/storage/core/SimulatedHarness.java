@@ -44,6 +44,8 @@ final class SimulatedHarness implements EngineHarness {
     private long capacityBytes;
     private boolean onMailbox;
     private long wallMillis;
+    private long nanosPerClockRead;
+    private long extraNanos;
 
     SimulatedHarness(Bounds bounds) {
         this(bounds, Durability.SYNC);
@@ -84,7 +86,7 @@ final class SimulatedHarness implements EngineHarness {
                 new ShardEnvironment(
                         posted::add,
                         time::schedule,
-                        time::nanos,
+                        () -> time.nanos() + (extraNanos += nanosPerClockRead),
                         () -> wallMillis,
                         () -> SYNC_NANOS,
                         random));
@@ -92,6 +94,11 @@ final class SimulatedHarness implements EngineHarness {
 
     SimulatedDisk disk() {
         return disk;
+    }
+
+    /** Makes work within a task take time, as on a disk with slow reads. */
+    void setNanosPerClockRead(long nanos) {
+        nanosPerClockRead = nanos;
     }
 
     void requestFlush() {

@@ -7,13 +7,17 @@ import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.storage.ShardTable;
+import coterie.storage.UpdateOutcome;
 import coterie.storage.binary.Output;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
+import coterie.storage.version.Content;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +50,38 @@ class DirectorySnapshotTest {
         out.bytes(state);
         out.u8(255);
         return out.toBytes();
+    }
+
+    @Test
+    void snapshotGivesWayBeforeWritesRunOutOfSpace(@TempDir Path path) throws IOException {
+        long limit = 32L << 20;
+        StorageSettings settings =
+                StorageSettings.defaults(1).withReserveBytes(0).withMapSize(limit, limit);
+        try (LmdbTestStore store = new LmdbTestStore(path, settings, new Random(1))) {
+            overwrite(store);
+            int rounds = 0;
+            try (DirectorySnapshot snapshot =
+                    DirectorySnapshot.prepare(path, List.of(store.shard))) {
+                snapshot.flush();
+                for (; !snapshot.isBlockingShard(); rounds++) {
+                    overwrite(store);
+                }
+            }
+            long endBytes = store.shard.tables().endBytes();
+            assertThat(endBytes).isBetween(limit / 2, limit * 3 / 4);
+
+            for (int round = 0; round < 2 * rounds; round++) {
+                overwrite(store);
+            }
+            assertThat(store.shard.tables().endBytes()).isLessThan(endBytes + limit / 8);
+        }
+    }
+
+    private static void overwrite(LmdbTestStore store) {
+        Content value = new Content("a/b", new byte[1 << 20]);
+        assertThat(store.update(LmdbTestStore.key("k"), LmdbTestStore.replace(value)))
+                .isInstanceOf(UpdateOutcome.Durable.class);
+        store.flush();
     }
 
     @Test

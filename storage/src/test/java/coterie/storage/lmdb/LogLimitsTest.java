@@ -67,11 +67,11 @@ final class LogLimitsTest {
     }
 
     /**
-     * The first memtable starts flushing at 80% of the limit or more. Writes block when the second
-     * memtable is full.
+     * The first memtable starts flushing at 80% of the limit or more. Until that advances, writes
+     * block when the second memtable is half full.
      */
     private static long minBytesBeforeWritesBlock(long memtableBytes) {
-        return memtableBytes * 4 / 5 + memtableBytes;
+        return memtableBytes * 4 / 5 + memtableBytes / 2;
     }
 
     private static Content content() {
@@ -79,7 +79,7 @@ final class LogLimitsTest {
     }
 
     @Test
-    void writesBlockWhenUnflushedBytesReachTwiceTheMemtableLimit() throws Exception {
+    void writesBlockAtHalfOfTheNextMemtableIfAFlushDoesNotAdvance() throws Exception {
         CountDownLatch flushLatch = new CountDownLatch(1);
         try (LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, new Random(1))) {
             store.shard.threads().runOnCommitThread(() -> Await.latch(flushLatch));
@@ -95,7 +95,7 @@ final class LogLimitsTest {
             long groupBytes = VALUE_BYTES + 1_000;
             assertThat(EngineInternals.unflushedBytes(store.engine))
                     .isGreaterThanOrEqualTo(minBytesBeforeWritesBlock(MEMTABLE_BYTES))
-                    .isLessThan(2 * MEMTABLE_BYTES + 2 * groupBytes);
+                    .isLessThan(MEMTABLE_BYTES * 3 / 2 + 2 * groupBytes);
             assertThat(store.read(LmdbTestStore.key("k0")).siblings().values()).hasSize(1);
             CompletableFuture<UpdateOutcome> blockedWrite =
                     store.updateAsync(LmdbTestStore.key("waiting"), LmdbTestStore.put(VALUE_BYTES));
@@ -152,6 +152,6 @@ final class LogLimitsTest {
                 .flatMap(thread -> Arrays.stream(thread.getValue()))
                 .anyMatch(frame ->
                         frame.getClassName().equals(EngineInternals.FLUSHER_CLASS_NAME)
-                                && frame.getMethodName().equals("awaitFlush"));
+                                && frame.getMethodName().equals("awaitChunk"));
     }
 }

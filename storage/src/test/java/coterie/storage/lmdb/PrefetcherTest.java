@@ -40,7 +40,7 @@ class PrefetcherTest {
     void storeOneRowOfSeveralPages() throws IOException {
         tables = LmdbTables.open(directory, StorageSettings.defaults(1));
         tables.commit(rows -> rows.putOrRemove(ShardTable.RECORDS, KEY, new byte[VALUE_BYTES]));
-        prefetcher = new Prefetcher("shard", tables, _ -> KEY, mailbox::add);
+        prefetcher = new Prefetcher("shard", tables, mailbox::add);
     }
 
     @AfterEach
@@ -120,7 +120,7 @@ class PrefetcherTest {
     }
 
     @Test
-    void invalidPageFailsAReadButNotThePrefetchForAWrite() throws Exception {
+    void invalidPageFailsARead() throws Exception {
         LmdbView view = tables.view(Reader.BACKGROUND);
         view.open();
         try (SortedTables.Cursor cursor = view.cursor(ShardTable.RECORDS);
@@ -136,7 +136,6 @@ class PrefetcherTest {
             view.close();
         }
 
-        prefetcher.prefetchForWrite(LmdbTestStore.key("k"));
         assertThatThrownBy(this::read).isInstanceOf(CorruptShardException.class);
     }
 }

@@ -82,7 +82,7 @@ final class UnreadablePageTest {
             fails(
                     root,
                     "prefetch",
-                    tables -> RowPages.loadRow(tables.prefetchViews().getFirst(), TABLE, LAST));
+                    tables -> ResidentView.loadRow(tables.prefetchViews().getFirst(), TABLE, LAST));
             fails(root, "scan", TruncatedFiles::scan);
             fails(root, "scrub", tables -> tables.checkPages(TABLE, LAST, 1, 1));
             fails(

@@ -1,0 +1,232 @@
+package coterie.storage.lmdb;
+
+import static coterie.storage.lmdb.LmdbTestStore.PARTITIONER;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.DeletedRun;
+import coterie.storage.KeyRange;
+import coterie.storage.Page;
+import coterie.storage.RangeScan;
+import coterie.storage.Scan;
+import coterie.storage.ScrubScan;
+import coterie.storage.ShardTable;
+import coterie.storage.UpdateOutcome;
+import coterie.storage.core.StorageSettings;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Bounds how often work on data that is not in memory waits for the disk. */
+class ColdDataTest {
+    /** Finding the first rows of some tables, and gathering speed. */
+    private static final int WAITS_TO_START = 40;
+
+    @TempDir Path directory;
+    private LmdbTestStore store;
+    private final Random random = new Random(1);
+
+    @BeforeEach
+    void open() throws IOException {
+        store =
+                new LmdbTestStore(
+                        directory, StorageSettings.defaults(1).withReserveBytes(0), new Random(1));
+        store.engine.enableChecksums();
+        // Runs behind the task that adds the checksums.
+        var _ = store.scan(new Scan(PartitionId.of(0), null, 1, 1));
+    }
+
+    @AfterEach
+    void close() {
+        store.close();
+    }
+
+    /** Values have between a half and one and a half times the size. */
+    private void write(int count, IntFunction<Key> keys, int valueBytes) {
+        for (int from = 0; from < count; from += 500) {
+            // Without a permit, the writer lets the updates gather into one group.
+            store.writerPermits.acquireUninterruptibly();
+            List<CompletableFuture<UpdateOutcome>> outcomes =
+                    IntStream.range(from, Math.min(count, from + 500))
+                            .mapToObj(i ->
+                                    store.updateAsync(
+                                            keys.apply(i),
+                                            LmdbTestStore.put(
+                                                    valueBytes / 2 + random.nextInt(valueBytes))))
+                            .toList();
+            store.writerPermits.release();
+            assertThat(outcomes)
+                    .map(CompletableFuture::join)
+                    .hasOnlyElementsOfType(UpdateOutcome.Durable.class);
+        }
+    }
+
+    private void load(int count, int valueBytes) {
+        write(count, i -> LmdbTestStore.key("k" + i), valueBytes);
+        store.flush();
+    }
+
+    private ColdDisk evict() {
+        ColdDisk disk = new ColdDisk();
+        store.shard.tables().replacePageCaches(disk);
+        return disk;
+    }
+
+    private static void assertLoadsTogether(ColdDisk disk, int pagesPerWait) {
+        assertThat(disk.pagesRead()).isGreaterThan(2 * WAITS_TO_START);
+        assertThat(disk.waits()).isLessThan(WAITS_TO_START + disk.pagesRead() / pagesPerWait);
+        assertThat(disk.maxInFlight()).isLessThanOrEqualTo(4 * ReadAhead.MAX_PAGES);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"500, 1000", "5000, 1000", "20000, 100", "300, 3000", "3000, 3000", "300, 30000"})
+    void backupLoadsAhead(int keys, int valueBytes) throws IOException {
+        load(keys, valueBytes);
+        ColdDisk disk = evict();
+
+        try (DirectorySnapshot snapshot =
+                DirectorySnapshot.prepare(directory, List.of(store.shard))) {
+            snapshot.flush();
+            snapshot.writeShard(0, OutputStream.nullOutputStream());
+        }
+
+        assertLoadsTogether(disk, 16);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {500, 5_000})
+    void scanInShortStepsKeepsItsSpeed(int keys) {
+        load(keys, 1_000);
+        ColdDisk disk = evict();
+
+        int found = 0;
+        for (PartitionId partition : PARTITIONER.all()) {
+            Key after = null;
+            do {
+                Page<Scan.Entry, Key> page = store.scan(new Scan(partition, after, 16, 1 << 20));
+                found += page.entries().size();
+                after = page.resumeAfter();
+            } while (after != null);
+        }
+
+        assertThat(found).isEqualTo(keys);
+        assertLoadsTogether(disk, 16);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {500, 5_000})
+    void scrubLoadsAhead(int keys) {
+        load(keys, 1_000);
+        ColdDisk disk = evict();
+
+        ScrubScan step = new ScrubScan(ScrubScan.Action.CHECK_ROWS, ShardTable.RECORDS);
+        for (byte[] next = step.from(); next != null; ) {
+            next = store.scan(step.continuedAt(next)).next();
+        }
+
+        assertLoadsTogether(disk, 16);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {500, 5_000})
+    void compactionLoadsAhead(int keys) throws IOException {
+        load(keys, 1_000);
+        ColdDisk disk = evict();
+
+        Compaction compaction =
+                new Compaction(
+                        store.shard.tables(),
+                        directory,
+                        store.shard.settings(),
+                        store.shard.diskSpace());
+        while (!compaction.step()) {}
+
+        assertLoadsTogether(disk, 16);
+    }
+
+    private static Key inCollection(int number) {
+        return Key.of("shop" + Key.COLLECTIONS_SUFFIX, ("c/" + number).getBytes(UTF_8));
+    }
+
+    private int readRange(Key sample, String prefix, boolean reverse, int limit) {
+        KeyRange range =
+                new KeyRange(
+                        sample.bucket(),
+                        PARTITIONER.of(sample),
+                        prefix.getBytes(UTF_8),
+                        null,
+                        null,
+                        reverse);
+        return store.scan(new RangeScan.OfRecords(range, limit, 16 << 20, DeletedRun.UNLIMITED))
+                .entries()
+                .size();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rangeReadThroughTheIndexLoadsItsRowsTogether(boolean reverse) {
+        load(8_000, 1_000);
+        ColdDisk disk = evict();
+
+        assertThat(readRange(LmdbTestStore.key("k"), "", reverse, 500)).isEqualTo(500);
+
+        assertLoadsTogether(disk, 32);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rangeReadOfACollectionLoadsAhead(boolean reverse) {
+        write(1_000, i -> inCollection(i), 1_000);
+        store.flush();
+        ColdDisk disk = evict();
+
+        assertThat(readRange(inCollection(0), "c/", reverse, 1_000)).isEqualTo(1_000);
+
+        assertLoadsTogether(disk, 32);
+    }
+
+    @Test
+    void shortRangeReadLoadsLittle() {
+        load(5_000, 1_000);
+        write(1_000, i -> inCollection(i), 1_000);
+        store.flush();
+
+        ColdDisk disk = evict();
+        assertThat(readRange(inCollection(0), "c/", false, 3)).isEqualTo(3);
+        assertThat(disk.pagesRead()).as("each was needed").isEqualTo(disk.waits());
+
+        disk = evict();
+        assertThat(readRange(LmdbTestStore.key("k"), "", false, 3)).isEqualTo(3);
+        assertThat(disk.pagesRead())
+                .as("three tables of three levels, and three rows")
+                .isLessThanOrEqualTo(3 * 3 + 3 * 3);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2000, new", "20000, new", "20000, k"})
+    void writesAndTheirFlushLoadTheirPagesTogether(int keys, String prefix) {
+        load(keys, 1_000);
+
+        ColdDisk disk = evict();
+        write(keys / 20, i -> LmdbTestStore.key(prefix + i), 1_000);
+        assertLoadsTogether(disk, 32);
+
+        disk = evict();
+        store.flush();
+        assertLoadsTogether(disk, 8);
+    }
+}
