@@ -171,7 +171,7 @@ final class WriteAttempt {
         }
     }
 
-    /** A map that began again would hide its loss, of which only an earlier replica may know. */
+    /** A map that began again would hide its loss, of which only other replicas may know. */
     private void unlessLost(Runnable update) {
         Key key = request.key();
         PartitionId partition = shard.rings().partitionOf(key);
@@ -181,7 +181,8 @@ final class WriteAttempt {
                         || !shard.placement()
                                 .readReplicas(partition)
                                 .contains(shard.self(), quorum.n());
-        if (readSiblings != null || !(mayBeNewReplica || claim.mayBeLost())) {
+        boolean mayMissLoss = mayBeNewReplica || claim.mayBeLost();
+        if (readSiblings != null || (!mayMissLoss && claim == Claim.COMPLETE)) {
             update.run();
             return;
         }
@@ -198,10 +199,11 @@ final class WriteAttempt {
                         key,
                         local -> {
                             if (local.siblings().hasNoWrite()) {
-                                // Until the upgrade is final, no write needs the earlier replicas.
+                                // A replica that is only unverified asks those that respond. Until
+                                // the upgrade is final, no write needs the earlier replicas.
                                 readMajority(
                                         ReadPurpose.MERGE,
-                                        needsMajority() && rules().changesEnd(),
+                                        mayMissLoss && needsMajority() && rules().changesEnd(),
                                         onFound);
                             } else {
                                 onFound.accept(local.siblings());

@@ -4,6 +4,7 @@ import static coterie.replication.strong.StrongScriptedCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.Losses;
@@ -13,6 +14,7 @@ import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.shard.CorruptKeys;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.RingChange;
 import coterie.storage.testkit.SimulatedDisk;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that corruption of an only copy is never silent, and how such a loss ends. */
@@ -254,6 +257,41 @@ class LostDataTest extends LossScenario {
         cluster.applyMetadata(new Command.AcceptLoss(cluster.membership().epoch()));
 
         assertNoLossRemains();
+    }
+
+    private void replaceCoordinatorsDiskWithoutRefill() {
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest));
+        cluster.crash(coordinator);
+        cluster.wipe(coordinator);
+        cluster.start(coordinator);
+        cluster.advanceMillis(2_000);
+        assertThat(cluster.node(coordinator).isVerified()).isFalse();
+    }
+
+    @Test
+    void replacedDiskDoesNotBeginALostMapAgain() {
+        loseKey(3);
+        var _ = get(3);
+        cluster.advanceMillis(5_000);
+        assertThat(get(3)).isEqualTo("lost");
+        replaceCoordinatorsDiskWithoutRefill();
+
+        assertThat(increment()).isIn("lost", "undecided");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STRICT", "SLOPPY"})
+    void replacedDiskBeginsANewMapWhileAnotherReplicaIsDown(Quorum.Kind kind) {
+        BucketProperties base = BucketProperties.DEFAULT;
+        cluster.applyMetadata(
+                new Command.SetBucket(
+                        "b@",
+                        new BucketProperties(3, base.r(), base.w(), kind, base.conflict()),
+                        true));
+        replaceCoordinatorsDiskWithoutRefill();
+        cluster.crash(owner);
+
+        assertThat(increment()).isEqualTo("written");
     }
 
     @Test
