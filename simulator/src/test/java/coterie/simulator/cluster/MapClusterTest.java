@@ -394,6 +394,9 @@ class MapClusterTest {
             maxBytes = Math.max(maxBytes, record.size());
         }
 
+        assertThat(cluster.storedSiblings(0).values()).hasSizeLessThanOrEqualTo(40);
+        // A fold that has just happened reaches the other replicas with the next repair.
+        runRepairFor(300);
         assertConverged(500, 40);
         assertThat(maxBytes).isLessThan(2_048);
     }
