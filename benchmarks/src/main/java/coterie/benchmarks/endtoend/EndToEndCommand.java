@@ -153,6 +153,9 @@ public final class EndToEndCommand extends BenchmarkCommand {
             sections.add(
                     new KeyCountExperiment(testbed, isSingleNode ? 1 : Testbed.NODES, isStrong)
                             .measure());
+            if (!isStrong) {
+                sections.add(new ColdDataExperiment(testbed, baseline).measure());
+            }
         }
         if (isSelected(Experiment.curve)
                 || isSelected(Experiment.overload)

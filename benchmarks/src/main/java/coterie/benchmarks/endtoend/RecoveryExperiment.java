@@ -179,11 +179,11 @@ final class RecoveryExperiment {
         return (cluster.bytesOnDisk() / Testbed.NODES) >> 20;
     }
 
-    private interface Condition {
+    interface Condition {
         boolean holds() throws IOException, InterruptedException;
     }
 
-    private static void await(Condition recovered) throws IOException, InterruptedException {
+    static void await(Condition recovered) throws IOException, InterruptedException {
         long start = System.nanoTime();
         do {
             if (secondsSince(start) > TIMEOUT.toSeconds()) {

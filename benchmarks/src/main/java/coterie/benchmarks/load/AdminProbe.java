@@ -148,6 +148,11 @@ public final class AdminProbe implements AutoCloseable {
         return hints;
     }
 
+    /** The number of records that a node stores. */
+    public long keyCount(int node) throws IOException, InterruptedException {
+        return get(endpoints.get(node), "/v1/node").at("/storage/keys").longValue();
+    }
+
     /** The number of Merkle trees that a node has yet to rebuild. */
     public int rebuildingTreeCount(int node) throws IOException, InterruptedException {
         return get(endpoints.get(node), "/v1/node").at("/antiEntropy/trees/rebuilding").intValue();

@@ -67,7 +67,11 @@ public final class ProcessCluster implements AutoCloseable {
                             .collect(Collectors.joining(","));
             for (int node = 0; node < nodes; node++) {
                 launchNode(
-                        ports.get(node), ports.get(nodes + node), "--cluster=" + members, settings);
+                        launcher,
+                        ports.get(node),
+                        ports.get(nodes + node),
+                        "--cluster=" + members,
+                        settings);
             }
             for (int node = 0; node < nodes; node++) {
                 awaitNode(node);
@@ -78,20 +82,33 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Starts one more {@code serve} process, which gets no clients, and returns its id at once. */
     public String join() throws IOException {
+        var _ = joinWith(launcher);
+        return nodeId(processes.size() - 1);
+    }
+
+    /** Like {@link #join}, with another command for Coterie. Returns the node's HTTP address. */
+    public Endpoint joinWith(List<String> command) throws IOException {
         List<Integer> free = Ports.findFree(2);
         launchNode(
+                command,
                 free.getFirst(),
                 free.getLast(),
                 "--join=" + HOST + ":" + ports.getLast(),
                 List.of());
-        return nodeId(processes.size() - 1);
+        return new Endpoint(HOST, free.getFirst());
     }
 
-    private void launchNode(int httpPort, int peerPort, String membership, List<String> settings)
+    private void launchNode(
+            List<String> command,
+            int httpPort,
+            int peerPort,
+            String membership,
+            List<String> settings)
             throws IOException {
         int node = processes.size();
         ProcessBuilder serve =
                 coterieCommand(
+                        command,
                         settings,
                         "serve",
                         "--id=" + nodeId(node),
@@ -132,6 +149,7 @@ public final class ProcessCluster implements AutoCloseable {
         isDev = true;
         ProcessBuilder dev =
                 coterieCommand(
+                        launcher,
                         settings,
                         "dev",
                         "--nodes=" + nodes,
@@ -205,7 +223,8 @@ public final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    private ProcessBuilder coterieCommand(List<String> settings, String... arguments) {
+    private static ProcessBuilder coterieCommand(
+            List<String> launcher, List<String> settings, String... arguments) {
         return new ProcessBuilder(
                 Stream.of(launcher, List.of(arguments), settings).flatMap(List::stream).toList());
     }

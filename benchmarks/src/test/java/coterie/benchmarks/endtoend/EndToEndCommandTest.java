@@ -1,6 +1,7 @@
 package coterie.benchmarks.endtoend;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import coterie.benchmarks.harness.CommandRunner;
 import coterie.benchmarks.load.ClassPathLauncher;
@@ -88,6 +89,23 @@ class EndToEndCommandTest {
         assertThat(command.out())
                 .contains("| local, 80ms ")
                 .containsPattern("isolation, [1-9][\\d,]* hints were delivered");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("tools")
+    void dataBeyondMemoryIsMeasured() {
+        String launcher = String.join(",", ClassPathLauncher.command());
+        int status =
+                command.run("--launcher=" + launcher, "--tiny", "--single-node", "--only=keys");
+
+        assertThat(status).as(command.err()).isZero();
+        assumeThat(command.out())
+                .as("needs FUSE and a control group")
+                .doesNotContain("- not measured");
+        assertThat(command.out())
+                .contains("| instant reads | reads of 1 ms |", "| Backup | ", "| New keys | ")
+                .containsPattern("\\| Refill \\| [1-9][\\d,]* keys/s");
     }
 
     @Test
