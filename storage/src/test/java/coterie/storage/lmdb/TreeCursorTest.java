@@ -191,6 +191,54 @@ class TreeCursorTest {
     }
 
     @Test
+    void loadingAheadStaysWithinACorruptFile() throws IOException {
+        Copy copy = copyOfACommit();
+        MemorySegment memory = copy.memory();
+        ReadAhead readAhead = new ReadAhead();
+        int[] requests = {0};
+        TreeCursor.Residency cold =
+                new TreeCursor.Residency() {
+                    @Override
+                    public void require(long address, int bytes) {
+                        readAhead.onWait();
+                    }
+
+                    @Override
+                    public void request(long address, int bytes) {
+                        requests[0]++;
+                        assertThat(address)
+                                .isBetween(
+                                        memory.address(),
+                                        memory.address() + memory.byteSize() - bytes);
+                    }
+
+                    @Override
+                    public ReadAhead readAhead() {
+                        return readAhead;
+                    }
+                };
+        int rejected = 0;
+        for (int i = 0; i < 10_000; i++) {
+            memory.set(
+                    ValueLayout.JAVA_BYTE,
+                    random.nextLong(memory.byteSize()),
+                    (byte) random.nextInt());
+            TreeCursor cursor = copy.cursor(cold);
+            try {
+                boolean hasRow = cursor.seek(randomKey());
+                for (int rows = 0; hasRow && rows < 100; rows++) {
+                    var _ = cursor.value();
+                    hasRow = i % 2 == 0 ? cursor.next() : cursor.previous();
+                }
+            } catch (CorruptShardException _) {
+                rejected++;
+            }
+        }
+        assertThat(rejected).isPositive();
+        assertThat(requests[0]).isPositive();
+    }
+
+    @Test
     @EnabledOnOs(value = OS.LINUX, disabledReason = "relies on how Linux truncates a mapped file")
     void pageIsNoLongerResidentOnceItsFileHasLostIt() throws IOException {
         int page = MappedMemory.PAGE_BYTES;
