@@ -38,6 +38,7 @@ final class DiskRollbacks {
     private List<SimulatedDisk> diskCopies = List.of();
     private byte[] encodedRunHistory = {};
     private long copiedDirectoryId;
+    private boolean hadTakenOverAtCopy;
     private long copiedCommitPosition;
     private Set<NodeId> membersAtCopy = Set.of();
     private @Nullable StateDisk metadataLogCopy;
@@ -68,7 +69,8 @@ final class DiskRollbacks {
         }
         machine.crash();
         machine.restore(diskCopies, encodedRunHistory);
-        if (copiedDirectoryId != machine.directoryId().value()) {
+        // A copy from before its takeover looks like a directory that has a successor.
+        if (copiedDirectoryId != machine.directoryId().value() || !hadTakenOverAtCopy) {
             machine.readmit();
         }
         if (metadataLogCopy != null) {
@@ -136,6 +138,7 @@ final class DiskRollbacks {
             cluster.scheduler().trace("copy", machine.id().value());
             copiedMachine = machine;
             copiedDirectoryId = machine.directoryId().value();
+            hadTakenOverAtCopy = machine.hasTakenOver();
             diskCopies = machine.disks().copyAll();
             encodedRunHistory = machine.runHistoryDisk().read();
             SimulatedProcess process = machine.process();

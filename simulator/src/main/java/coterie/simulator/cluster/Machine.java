@@ -71,6 +71,7 @@ final class Machine {
     private long minCheckedOrderAtWipe = -1;
     private boolean isRollbackCheckPending;
     private boolean isReadmitted;
+    private boolean isTakingOver;
     private boolean reportsPurges;
     private long purgedUpToMillis;
 
@@ -134,6 +135,7 @@ final class Machine {
 
     /** Kills the process. Unsynced writes are lost. */
     void crash() {
+        var _ = hasTakenOver();
         SimulatedProcess crashedProcess = process;
         if (crashedProcess != null) {
             cluster.scheduler().trace("crash", id.value());
@@ -183,6 +185,14 @@ final class Machine {
     /** The restored files are those of a replaced directory, which an operator lets return. */
     void readmit() {
         isReadmitted = true;
+    }
+
+    /** False from the replacement of a disk until the node knows that its takeover is recorded. */
+    boolean hasTakenOver() {
+        isTakingOver &=
+                process == null
+                        || process.node().metadata().directories().currentOf(id) != directoryId;
+        return !isTakingOver;
     }
 
     boolean isReadmitted() {
@@ -337,6 +347,7 @@ final class Machine {
         wipedOrRestoredAtNanos = cluster.scheduler().now();
         if (shards.size() == disks.shardCount() && metadataLogDisk != null) {
             keepAsPredecessor();
+            isTakingOver = true;
         }
         shards.forEach(disks::wipe);
         if (shards.size() == disks.shardCount()) {
