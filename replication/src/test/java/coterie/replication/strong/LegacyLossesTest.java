@@ -136,6 +136,22 @@ class LegacyLossesTest extends LossScenario {
     }
 
     @Test
+    void lostKeyReachesAReplicaThatWasRefilledBeforeTheUpgrade() throws IOException {
+        lose("key", 2);
+        assertThat(get(2)).isEqualTo("lost");
+        String second = nodes.get(1);
+        cluster.stop(second);
+        cluster.wipe(second);
+        cluster.start(second);
+        cluster.advanceMillis(15_000);
+
+        cluster.upgrade(ClusterVersion.LATEST);
+        cluster.advanceMillis(15_000);
+
+        assertThat(cluster.readLocal(second, KEY).siblings()).isEqualTo(Siblings.LOST);
+    }
+
+    @Test
     void droppedBucketStaysUsableAfterTheUpgrade() throws IOException {
         lose("range", 3);
         assertThat(deleteByPrefix("")).endsWith("keys");

@@ -235,6 +235,12 @@ final class LostKeys {
                                     new ReplicatedRecord(Siblings.GIVEN_UP, lost.replicaCount()),
                                     true)
                             : VERIFY;
+            if (!accepts) {
+                // A replica that was refilled before the upgrade knows nothing of the key.
+                shard.placement().readReplicas(partition).nodes(lost.replicaCount()).stream()
+                        .filter(peer -> !peer.equals(shard.self()))
+                        .forEach(peer -> shard.trust().onWriteMissed(peer, key));
+            }
             shard.engine()
                     .update(
                             key,
