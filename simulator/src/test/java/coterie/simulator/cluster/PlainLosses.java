@@ -50,6 +50,12 @@ final class PlainLosses {
     void onDamage(NodeId node, List<Key> keys, Collection<PartitionId> ranges) {
         damages.add(
                 new Damage(timeline.now(), node, keys, ranges, timeline.statesSince(safeAtNanos)));
+        // The damage may have destroyed the last record that named a lost key. See isNoticeable.
+        destroyed.removeIf(key ->
+                ranges.contains(partitionOf(key))
+                        && !mayBeLost(key.bucket(), partitionOf(key))
+                        && cluster.machines().stream()
+                                .noneMatch(machine -> machine.durableRecord(key).isLost()));
     }
 
     void onLastCopyDestroyed(Key key, Machine victim) {
