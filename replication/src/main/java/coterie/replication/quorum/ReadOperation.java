@@ -352,8 +352,9 @@ public final class ReadOperation extends Operation<ReadOutcome>
      */
     private void pollWhileGathering() {
         if (stage == Stage.GATHERING) {
+            // Without a delay, a simulated clock would never reach the deadline.
             schedule(
-                    PeerMonitor.fallbackDelayNanos(request.timeoutNanos()),
+                    Math.max(1, PeerMonitor.fallbackDelayNanos(request.timeoutNanos())),
                     this::pollWhileGathering);
             advance();
         }
