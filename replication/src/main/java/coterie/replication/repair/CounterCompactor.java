@@ -159,8 +159,7 @@ final class CounterCompactor {
     }
 
     private void fold(Fold fold, Consumer<Boolean> onDone) {
-        if (!fold.epoch.equals(shard.epoch())
-                || !isCoveredByPurgeProof.test(fold.partition, fold.map.commit())) {
+        if (!fold.epoch.equals(shard.epoch()) || !isFinal(fold.partition, fold.map)) {
             onDone.accept(false);
             return;
         }
@@ -168,6 +167,11 @@ final class CounterCompactor {
         Consumer<Boolean> afterPause =
                 isFolded -> shard.environment().schedule(pauseNanos, () -> onDone.accept(isFolded));
         new FoldProposal(fold.partition, fold.map, afterPause).start();
+    }
+
+    /** An empty list needs no proof. Waiting for one would only delay the next listing. */
+    private boolean isFinal(PartitionId partition, FoldScan.Entry map) {
+        return map.totals().isEmpty() || isCoveredByPurgeProof.test(partition, map.commit());
     }
 
     /** Serves a request from the first primary. */
@@ -191,9 +195,7 @@ final class CounterCompactor {
                             if (page != null && page.entries().isEmpty()) {
                                 replyWithTotals.accept(List.of());
                             } else if (page != null
-                                    && isCoveredByPurgeProof.test(
-                                            request.partition(),
-                                            page.entries().getFirst().commit())) {
+                                    && isFinal(request.partition(), page.entries().getFirst())) {
                                 replyWithTotals.accept(page.entries().getFirst().totals());
                             } else {
                                 listener.accept(
@@ -233,11 +235,15 @@ final class CounterCompactor {
 
         void start() {
             armDeadline();
-            sendToPeers(
-                    Phase.AGREE,
-                    () ->
-                            shard.engine()
-                                    .update(key, newFoldUpdate(List.copyOf(commonTotals)), this));
+            if (commonTotals.isEmpty()) {
+                foldLocally();
+            } else {
+                sendToPeers(Phase.AGREE, this::foldLocally);
+            }
+        }
+
+        private void foldLocally() {
+            shard.engine().update(key, newFoldUpdate(List.copyOf(commonTotals)), this);
         }
 
         private void sendToPeers(Phase phase, Runnable onDone) {
