@@ -159,7 +159,10 @@ final class CounterCompactor {
     }
 
     private void fold(Fold fold, Consumer<Boolean> onDone) {
-        if (!fold.epoch.equals(shard.epoch()) || !isFinal(fold.partition, fold.map)) {
+        // With a peer down, listing again would only hide the age of the backlog.
+        if (!fold.epoch.equals(shard.epoch())
+                || !isFinal(fold.partition, fold.map)
+                || !peersOf(fold.partition, fold.map).stream().allMatch(shard::isResponsive)) {
             onDone.accept(false);
             return;
         }
@@ -167,6 +170,10 @@ final class CounterCompactor {
         Consumer<Boolean> afterPause =
                 isFolded -> shard.environment().schedule(pauseNanos, () -> onDone.accept(isFolded));
         new FoldProposal(fold.partition, fold.map, afterPause).start();
+    }
+
+    private List<NodeId> peersOf(PartitionId partition, FoldScan.Entry map) {
+        return shard.placement().readReplicas(partition).followers(map.replicaCount());
     }
 
     /** An empty list needs no proof. Waiting for one would only delay the next listing. */
@@ -229,7 +236,7 @@ final class CounterCompactor {
             super(shard, PurgeOperation.TIMEOUT_NANOS, onDone);
             this.partition = partition;
             this.key = map.key();
-            this.peers = shard.placement().readReplicas(partition).followers(map.replicaCount());
+            this.peers = peersOf(partition, map);
             this.commonTotals = new LinkedHashSet<>(map.totals());
         }
 
