@@ -17,7 +17,6 @@ import coterie.replication.repair.RepairResponder;
 import coterie.replication.repair.ReplicaCountRaiser;
 import coterie.replication.repair.Scrub;
 import coterie.replication.repair.TombstoneCollector;
-import coterie.replication.repair.TreeRebuilder;
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.repair.hint.HintDelivery;
 import coterie.replication.repair.transfer.Transfers;
@@ -27,6 +26,7 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.ExpiryLoop;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardDependencies;
+import coterie.replication.shard.TreeRebuilder;
 import coterie.replication.strong.StrongShard;
 import coterie.replication.transport.message.FeedPeerRequest;
 import coterie.replication.transport.message.PeerReply;
@@ -39,6 +39,7 @@ import coterie.replication.transport.message.TransferStatus;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.ShardTable;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -96,7 +97,8 @@ public final class Shard {
         this.hintDelivery = new HintDelivery(context);
 
         RepairContext repair =
-                new RepairContext(context, corruptRecords, new TreeRebuilder(context));
+                new RepairContext(
+                        context, corruptRecords, new TreeRebuilder(context, ShardTable.RECORDS));
         this.antiEntropy = new AntiEntropy(repair, droppedHintRepair, partitions);
         this.ordinaryLag = new OrdinaryLag(context, antiEntropy);
         this.replicaCountRaiser = new ReplicaCountRaiser(repair, antiEntropy, partitions);

@@ -5,7 +5,6 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.repair.CommonRecords;
 import coterie.replication.repair.RepairContext;
-import coterie.replication.repair.TreeRebuilder;
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Event;
@@ -15,6 +14,7 @@ import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.Rings;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardDependencies;
+import coterie.replication.shard.TreeRebuilder;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.testkit.SentMessages;
 import coterie.replication.transport.message.Message;
@@ -30,6 +30,7 @@ import coterie.ring.Ring;
 import coterie.storage.Merge;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Scan;
+import coterie.storage.ShardTable;
 import coterie.storage.StorageEngine;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.testkit.SimulatedDisk;
@@ -100,7 +101,8 @@ public final class ShardFixture {
 
         /** A context for repair sessions that the test starts itself. */
         public RepairContext newRepairContext() {
-            return new RepairContext(context(), corruptRecords(), new TreeRebuilder(context()));
+            return new RepairContext(
+                    context(), corruptRecords(), new TreeRebuilder(context(), ShardTable.RECORDS));
         }
 
         public CorruptRecords corruptRecords() {

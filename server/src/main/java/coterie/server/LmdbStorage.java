@@ -4,6 +4,7 @@ import coterie.config.FileProblem;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
 import coterie.replication.membership.metadata.DirectoryId;
+import coterie.replication.strong.RegisterDigests;
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
@@ -63,6 +64,7 @@ final class LmdbStorage implements Storage {
                         .withMemtableBytes(host.memtableBytes())
                         .withReserveBytes(storage.reserveBytes())
                         .withMaxHintBytes(settings.hints().maxBytes())
+                        .withRegisterDigester(RegisterDigests.DIGESTER)
                         .withDurability(
                                 switch (storage.durability()) {
                                     case SYNC -> Durability.SYNC;

@@ -153,12 +153,23 @@ public interface StorageEngine {
      * <p>If the shard started without a usable checkpoint, or found a corrupt record, the affected
      * leaves are untrusted until {@link #rehash} has recomputed them.
      *
+     * @param table {@link ShardTable#RECORDS} or {@link ShardTable#REGISTERS}
      * @throws IllegalArgumentException if there is no such node
      */
-    void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener);
+    void readTreeNode(ShardTable table, TreeQuery query, Consumer<@Nullable TreeView> listener);
+
+    default void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener) {
+        readTreeNode(ShardTable.RECORDS, query, listener);
+    }
 
     /** Reads digests of key ranges within collections, as of the last commit. */
-    void readSegments(SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener);
+    void readSegments(
+            ShardTable table, SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener);
+
+    default void readSegments(
+            SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener) {
+        readSegments(ShardTable.RECORDS, query, listener);
+    }
 
     /**
      * Recomputes a bounded number of Merkle leaves from the stored records, between two commits.
@@ -166,7 +177,11 @@ public interface StorageEngine {
      *
      * @throws IllegalArgumentException if there is no such partition or leaf
      */
-    void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener);
+    void rehash(ShardTable table, Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener);
+
+    default void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener) {
+        rehash(ShardTable.RECORDS, rehash, listener);
+    }
 
     /** Whether a disk failure or corruption has stopped the shard. Thread-safe. */
     boolean isStopped();

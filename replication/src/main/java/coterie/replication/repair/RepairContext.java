@@ -2,6 +2,7 @@ package coterie.replication.repair;
 
 import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.shard.TreeRebuilder;
 import coterie.storage.merkle.TreeShape;
 
 /**

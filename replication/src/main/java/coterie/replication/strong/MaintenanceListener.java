@@ -7,8 +7,12 @@ import coterie.ring.PartitionId;
 /** Receives notice of registers and partitions that need background maintenance. */
 interface MaintenanceListener {
 
-    /** The key's register has changed, so the next sweep has to examine it. */
-    void onRegisterChanged(PartitionId partition, Key key);
+    /**
+     * Called when the key's register may have changed.
+     *
+     * @param isSettled whether it now needs nothing but a comparison with the other replicas
+     */
+    void onRegisterChanged(PartitionId partition, Key key, boolean isSettled);
 
     /** Called when this replica has voted for a state that may be purged at that time. */
     void onTombstoneStored(PartitionId partition, long dueMillis);

@@ -47,6 +47,20 @@ record RegisterPageServer(
         shard.engine().scan(scan, page -> listener.accept(buildFetchReply(request, state, page)));
     }
 
+    /** Runs a query of the digests. They prove nothing unless this replica is complete. */
+    void serveDigests(
+            RegisterRequest<?> request,
+            PartitionId partition,
+            Consumer<Consumer<PeerReply>> query,
+            Consumer<PeerReply> listener) {
+        PeerReply rejection = rejectionIfNotReady(request, partition, false);
+        if (rejection != null) {
+            listener.accept(rejection);
+        } else {
+            query.accept(listener);
+        }
+    }
+
     private @Nullable PeerReply rejectionIfNotReady(
             RegisterRequest<?> request, PartitionId partition, boolean isSalvaging) {
         PeerReply rejection = StrongReplica.rejectionIfNotReady(shard, request);

@@ -40,6 +40,11 @@ final class StaleReplicas {
         /** The replicas that have missed nothing since their current check began. */
         final Set<NodeId> beingChecked = new TreeSet<>();
 
+        /**
+         * The peers that have returned, and have yet to be sent the keys that changed meanwhile.
+         */
+        final Set<NodeId> catchingUp = new TreeSet<>();
+
         /** A key for which this node itself has missed a vote. */
         @Nullable Key missedKey;
 
@@ -50,6 +55,7 @@ final class StaleReplicas {
         void confirm(NodeId replica) {
             if (beingChecked.remove(replica)) {
                 sinceNanos.remove(replica);
+                catchingUp.remove(replica);
             }
         }
     }
@@ -72,6 +78,33 @@ final class StaleReplicas {
         if (peers(partition).contains(peer)) {
             var _ = mark(partition, peer, shard.environment().nanos());
         }
+    }
+
+    /** Records that the current sweep says nothing about the peer. */
+    void onNotCompared(PartitionId partition, NodeId peer) {
+        Backlog backlog = backlogs.get(partition);
+        if (backlog != null) {
+            backlog.beingChecked.remove(peer);
+        }
+    }
+
+    void setCatchingUp(PartitionId partition, NodeId peer, boolean isCatchingUp) {
+        Backlog backlog = backlogs.get(partition);
+        if (backlog != null && isCatchingUp) {
+            backlog.catchingUp.add(peer);
+        } else if (backlog != null) {
+            backlog.catchingUp.remove(peer);
+        }
+    }
+
+    boolean isCatchingUp(PartitionId partition, NodeId peer) {
+        Backlog backlog = backlogs.get(partition);
+        return backlog != null && backlog.catchingUp.contains(peer);
+    }
+
+    boolean mayMissVotes(PartitionId partition) {
+        return backlogs.containsKey(partition)
+                || !peers(partition).stream().allMatch(shard::isResponsive);
     }
 
     void addAllPeers(PartitionId partition) {
@@ -112,8 +145,8 @@ final class StaleReplicas {
         }
     }
 
-    /** Called when a sweep has covered its whole scope. The unconfirmed peers have been added. */
-    void onSweepCompleted(PartitionId partition) {
+    /** Called when a sweep has ended its comparisons. The unconfirmed peers have been added. */
+    void onCompared(PartitionId partition) {
         Backlog backlog = backlogs.get(partition);
         if (backlog != null) {
             peers(partition).forEach(backlog::confirm);

@@ -348,14 +348,22 @@ final class StrongReplica {
             PartitionId partition,
             RegisterRequest.AcceptorCall request,
             Optional<AcceptorReply> reply) {
-        maintenance.onRegisterChanged(partition, request.key());
-        if (request.request() instanceof AcceptorRequest.Accept accept
-                && accept.state().isPurgeable()
-                && reply.orElse(null) instanceof AcceptorReply.Voted) {
+        RegisterState voted =
+                request.request() instanceof AcceptorRequest.Accept accept
+                                && reply.orElse(null) instanceof AcceptorReply.Voted
+                        ? accept.state()
+                        : null;
+        maintenance.onRegisterChanged(
+                partition,
+                request.key(),
+                voted != null
+                        && !voted.isPurgeable()
+                        && !TransactionCleanup.isUnfinished(request.key(), voted));
+        if (voted != null && voted.isPurgeable()) {
             maintenance.onTombstoneStored(
                     partition,
                     shard.environment().wallMillis()
-                            + StoredRegister.retentionMillis(shard, request.key(), accept.state()));
+                            + StoredRegister.retentionMillis(shard, request.key(), voted));
         }
     }
 

@@ -261,6 +261,24 @@ public final class StrongShard {
                 sweeps.staleReplicas().onCompareRequest(from, compare);
                 pageServer.compare(compare, onReply);
             }
+            case RegisterRequest.TreeNode node ->
+                    pageServer.serveDigests(
+                            node,
+                            node.partition(),
+                            reply ->
+                                    sweeps.trees()
+                                            .serve(
+                                                    node,
+                                                    sweeps.staleReplicas()
+                                                            .isCatchingUp(node.partition(), from),
+                                                    reply),
+                            onReply);
+            case RegisterRequest.Segments segments ->
+                    pageServer.serveDigests(
+                            segments,
+                            segments.partition(),
+                            reply -> sweeps.trees().serve(segments, reply),
+                            onReply);
         }
     }
 
@@ -360,8 +378,8 @@ public final class StrongShard {
     private final class ShardMaintenance implements MaintenanceListener {
 
         @Override
-        public void onRegisterChanged(PartitionId partition, Key key) {
-            sweeps.markDirty(partition, key);
+        public void onRegisterChanged(PartitionId partition, Key key, boolean isSettled) {
+            sweeps.onRegisterChanged(partition, key, isSettled);
         }
 
         @Override
@@ -376,7 +394,7 @@ public final class StrongShard {
 
         @Override
         public void scheduleRepair(Key key) {
-            onRegisterChanged(shard.rings().partitionOf(key), key);
+            sweeps.markDirty(shard.rings().partitionOf(key), key);
             repair.schedule(key);
         }
 

@@ -5,6 +5,7 @@ import coterie.replication.shard.PageWindow;
 import coterie.replication.shard.PeerCall;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.TaskGroup;
+import coterie.replication.strong.SweepScope.Extent;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.PartitionState;
@@ -16,22 +17,18 @@ import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Page;
-import coterie.storage.RegisterLookup;
 import coterie.storage.RegisterRowScan;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterRows;
 import coterie.storage.RegisterUpdateListener;
-import coterie.storage.TableScan;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,9 +38,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Sweep {
 
-    private static final int PAGE_REGISTERS = 128;
-    private static final long PAGE_BYTES = 256L << 10;
-
     /**
      * The maximum number of sweeps per feed retention period that expiring tombstones can trigger.
      */
@@ -51,12 +45,16 @@ final class Sweep {
 
     private final ShardContext shard;
     private final RegisterRepair repair;
-    private final PageWindow window;
+    private final SweepReader reader;
     private final PartitionId partition;
     private final PartitionState state;
     private final boolean isLossAccepted;
     private final Listener listener;
-    private final TaskGroup pages;
+    private final Set<Key> corruptKeys = new HashSet<>();
+    private final Set<NodeId> unconfirmedPeers = new HashSet<>();
+
+    /** From then on, registers need neither be compared when examined, nor be remembered. */
+    private boolean isCoveredByTrees;
 
     private long nextSweepMillis = Long.MAX_VALUE;
     private int unrepairedKeyCount;
@@ -69,6 +67,21 @@ final class Sweep {
 
         /** The peer may still lack an examined register. */
         void onUnconfirmedPeer(NodeId peer);
+
+        void onTrackedKeysCompared(NodeId peer);
+
+        /**
+         * The Merkle trees cannot be compared now, so a later sweep has to compare with the peer.
+         */
+        void onNotCompared(NodeId peer);
+
+        /**
+         * The peers that have not been reported lack nothing that this replica had at the start.
+         */
+        void onCompared();
+
+        /** The next sweep has to search for unsettled registers. */
+        void onNotSearched();
 
         /** A tombstone remains, which is or was due at that time. */
         void onWaitingTombstone(long dueMillis);
@@ -96,63 +109,111 @@ final class Sweep {
             ShardContext shard,
             RegisterRepair repair,
             PageWindow window,
+            RegisterTrees trees,
             PartitionId partition,
             PartitionState state,
             boolean isLossAccepted,
             Listener listener) {
         this.shard = shard;
         this.repair = repair;
-        this.window = window;
+        this.reader = new SweepReader(shard, window, trees, partition, this::isEpochCurrent);
         this.partition = partition;
         this.state = state;
         this.isLossAccepted = isLossAccepted;
         this.listener = listener;
-        this.pages = new TaskGroup(() -> listener.onFinished(result()));
     }
 
-    /** Examines the registers of a {@link SweepScope}. */
-    void start(long[] hashes, List<Key> keys) {
-        examineInBatches(hashes, 0, () -> examineInBatches(keys, 0, pages::close));
-    }
-
-    private void examineInBatches(List<Key> keys, int from, Runnable onDone) {
-        if (from == keys.size() || !isEpochCurrent()) {
-            onDone.run();
-            return;
+    /**
+     * @param usesTrees whether all members have Merkle trees of their registers
+     */
+    void start(SweepScope scope, boolean usesTrees) {
+        Runnable finish = () -> listener.onFinished(result());
+        Runnable confirmAndFinish = () -> confirmPeers(finish);
+        if (scope.extent() == Extent.TRACKED) {
+            reader.readTracked(
+                    scope,
+                    this::examine,
+                    usesTrees ? () -> compareTrees(finish) : confirmAndFinish);
+        } else if (usesTrees && scope.extent() == Extent.UNSETTLED) {
+            reader.readTracked(
+                    scope,
+                    (entries, tasks) -> compare(entries, peers(), tasks),
+                    () -> compareTrees(() -> examineUnsettled(scope, finish)));
+        } else {
+            reader.readAll(this::examine, confirmAndFinish);
         }
-        List<Key> batch = keys.subList(from, Math.min(keys.size(), from + PAGE_REGISTERS));
-        scan(
-                after -> new RegisterLookup(partition, batch, after, PAGE_BYTES),
-                () -> examineInBatches(keys, from + batch.size(), onDone));
     }
 
-    private void examineInBatches(long[] hashes, int from, Runnable onDone) {
-        if (from == hashes.length || !isEpochCurrent()) {
-            onDone.run();
-            return;
+    private List<NodeId> peers() {
+        return StrongPlacement.acceptorSet(shard, partition).members().stream()
+                .filter(member -> !member.equals(shard.self()))
+                .toList();
+    }
+
+    /** Follows the tracked keys, because a difference costs a whole leaf here. */
+    private void compareTrees(Runnable next) {
+        isCoveredByTrees = true;
+        TaskGroup comparisons = new TaskGroup(() -> confirmPeers(next));
+        for (NodeId peer : peers()) {
+            if (!unconfirmedPeers.contains(peer)) {
+                listener.onTrackedKeysCompared(peer);
+                compareTrees(peer, comparisons.add());
+            }
         }
-        long[] batch =
-                Arrays.copyOfRange(hashes, from, Math.min(hashes.length, from + PAGE_REGISTERS));
-        scan(
-                after -> new RegisterLookup(partition, batch, after, PAGE_BYTES),
-                () -> examineInBatches(hashes, from + batch.length, onDone));
+        comparisons.close();
     }
 
-    /** Examines all registers. */
-    void start() {
-        scan(
-                after -> new RegisterRowScan(partition, after, PAGE_REGISTERS, PAGE_BYTES),
-                pages::close);
+    private void compareTrees(NodeId peer, Runnable onDone) {
+        reader.readFound(
+                peer,
+                () -> !unconfirmedPeers.contains(peer),
+                (entries, tasks) -> compare(entries, List.of(peer), tasks),
+                outcome -> {
+                    switch (outcome) {
+                        case COMPLETE -> {}
+                        case NOT_COMPARABLE -> listener.onNotCompared(peer);
+                        case FAILED -> listener.onUnconfirmedPeer(peer);
+                    }
+                    onDone.run();
+                });
     }
 
-    private void scan(
-            Function<@Nullable Key, TableScan<Page<RegisterRowScan.Entry, Key>>> scanAfter,
-            Runnable onRead) {
-        window.scan(
-                scanAfter,
-                this::isEpochCurrent,
-                (entries, onDone) -> examine(entries, new TaskGroup(pages.add(onDone))),
-                onRead);
+    private void confirmPeers(Runnable next) {
+        if (isEpochCurrent()) {
+            listener.onCompared();
+        }
+        next.run();
+    }
+
+    /** Comes last, so that no peer's confirmation waits for it. */
+    private void examineUnsettled(SweepScope scope, Runnable onDone) {
+        reader.readFound(
+                null,
+                () -> true,
+                this::examine,
+                outcome -> {
+                    if (outcome == RegisterSearch.Outcome.COMPLETE) {
+                        onDone.run();
+                    } else {
+                        listener.onNotSearched();
+                        reader.readTracked(scope, this::examine, onDone);
+                    }
+                });
+    }
+
+    private void compare(List<RegisterRowScan.Entry> entries, List<NodeId> peers, TaskGroup tasks) {
+        List<RegisterRowScan.Entry> unusable = new ArrayList<>();
+        SortedMap<Key, Ballot> ballots = new TreeMap<>();
+        for (RegisterRowScan.Entry entry : entries) {
+            StoredRegister stored = StoredRegister.decodeIfIntact(entry.row(), state);
+            if (stored == null || !stored.isCurrentIn(state)) {
+                unusable.add(entry);
+            } else if (!stored.register().ballot().equals(Ballot.NONE)) {
+                ballots.put(entry.key(), stored.register().ballot());
+            }
+        }
+        examine(unusable, tasks);
+        peers.forEach(peer -> compareBallots(peer, ballots, tasks));
     }
 
     private boolean isEpochCurrent() {
@@ -163,22 +224,22 @@ final class Sweep {
         List<Key> obsoleteKeys = new ArrayList<>();
         SortedMap<Key, Ballot> ballots = new TreeMap<>();
         for (RegisterRowScan.Entry entry : entries) {
-            long _ = shard.budget().spend(StoredRegister.OVERHEAD_BYTES + entry.row().sizeBytes());
             StoredRegister stored = StoredRegister.decodeIfIntact(entry.row(), state);
             if (state.role() == ReplicaRole.NONE
                     || (stored != null && !stored.isCurrentIn(state))) {
                 obsoleteKeys.add(entry.key());
-            } else if (stored == null) {
+            } else if (stored != null) {
+                examine(entry.key(), stored, obsoleteKeys, ballots, tasks);
+            } else if (corruptKeys.add(entry.key())) { // a sweep's reads can overlap
                 shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
                 repair.checkForLoss(entry.key());
                 repair(entry.key(), isLossAccepted, null, tasks);
-            } else {
-                examine(entry.key(), stored, obsoleteKeys, ballots, tasks);
             }
         }
         remove(obsoleteKeys, tasks);
-        compareWithPeers(ballots, tasks);
-        tasks.close();
+        if (!isCoveredByTrees) {
+            peers().forEach(peer -> compareBallots(peer, ballots, tasks));
+        }
     }
 
     private void examine(
@@ -277,24 +338,22 @@ final class Sweep {
         }
     }
 
-    private void compareWithPeers(SortedMap<Key, Ballot> ballots, TaskGroup tasks) {
-        for (NodeId peer : StrongPlacement.acceptorSet(shard, partition).members()) {
-            if (!ballots.isEmpty() && !peer.equals(shard.self())) {
-                Runnable onDone = tasks.add();
-                Consumer<RegisterReply.@Nullable StaleKeys> onReply =
-                        reply -> {
-                            onCompareReply(peer, ballots.keySet(), reply, tasks);
-                            onDone.run();
-                        };
-                new PeerCall(shard, peer, Proposers.CALL_TIMEOUT_NANOS)
-                        .onlyIfResponsive()
-                        .send(
-                                id ->
-                                        new RegisterRequest.Compare(
-                                                id, shard.epoch(), partition, ballots),
-                                reply -> onReply.accept(reply),
-                                _ -> onReply.accept(null));
-            }
+    private void compareBallots(NodeId peer, SortedMap<Key, Ballot> ballots, TaskGroup tasks) {
+        if (!ballots.isEmpty()) {
+            Runnable onDone = tasks.add();
+            Consumer<RegisterReply.@Nullable StaleKeys> onReply =
+                    reply -> {
+                        onCompareReply(peer, ballots.keySet(), reply, tasks);
+                        onDone.run();
+                    };
+            new PeerCall(shard, peer, Proposers.CALL_TIMEOUT_NANOS)
+                    .onlyIfResponsive()
+                    .send(
+                            id ->
+                                    new RegisterRequest.Compare(
+                                            id, shard.epoch(), partition, ballots),
+                            reply -> onReply.accept(reply),
+                            _ -> onReply.accept(null));
         }
     }
 
@@ -306,13 +365,20 @@ final class Sweep {
         if (reply != null && (reply.keys().isEmpty() || repair.canRepair(peer))) {
             for (Key key : reply.keys()) {
                 if (sentKeys.contains(key)) {
-                    listener.onUnfinishedKey(key);
+                    compareAgain(key);
                     repair(key, false, peer, tasks);
                 }
             }
         } else {
-            sentKeys.forEach(listener::onUnfinishedKey);
+            sentKeys.forEach(this::compareAgain);
+            unconfirmedPeers.add(peer);
             listener.onUnconfirmedPeer(peer);
+        }
+    }
+
+    private void compareAgain(Key key) {
+        if (!isCoveredByTrees) {
+            listener.onUnfinishedKey(key);
         }
     }
 

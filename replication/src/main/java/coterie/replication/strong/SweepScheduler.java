@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.PageWindow;
@@ -19,9 +20,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules sweeps, which are repair passes over strong keys. An entire partition is swept after a
- * start or a ring change, and daily to detect corruption. Each anti-entropy round sweeps the
- * registers that have changed, and so does a request of {@link StaleReplicas}.
+ * Schedules sweeps, which are repair passes over strong keys. A partition is swept after a start or
+ * a ring change, in the anti-entropy round after a change, and at the request of {@link
+ * StaleReplicas}. Only the daily sweep, which detects corruption, reads all registers.
+ *
+ * <p>Releases before 0.8.0 have no digests of registers. While they may be members, all changed
+ * keys are tracked, and a start or a ring change reads all registers too.
  */
 final class SweepScheduler {
 
@@ -38,8 +42,7 @@ final class SweepScheduler {
     private static final long SCRUB_INTERVAL_NANOS = 86_400_000_000_000L;
 
     /**
-     * Limits the changed keys that a shard tracks: 16 MiB of hashes, and at most about 32 MiB of
-     * full keys.
+     * Limits the keys that a shard tracks: 16 MiB of hashes, and at most about 32 MiB of full keys.
      */
     private static final int MAX_HASHES = 1 << 21;
 
@@ -56,6 +59,7 @@ final class SweepScheduler {
             new TreeMap<>();
 
     private final PageWindow window;
+    private final RegisterTrees trees;
     private final WaitingTombstones waitingTombstones;
     private final StaleReplicas staleReplicas;
     private final Set<PartitionId> readySinceStart = new TreeSet<>();
@@ -81,7 +85,22 @@ final class SweepScheduler {
         this.repair = repair;
         this.staleReplicas = new StaleReplicas(shard, this::sweepForStaleReplica);
         this.window = PageWindow.forRoundTrips(shard);
+        this.trees = new RegisterTrees(shard, this::onTreesRebuilt);
         this.waitingTombstones = new WaitingTombstones(shard);
+    }
+
+    RegisterTrees trees() {
+        return trees;
+    }
+
+    private boolean usesTrees() {
+        return shard.rings().metadata().supports(ClusterVersion.V0_8);
+    }
+
+    private void onTreesRebuilt(PartitionId partition) {
+        if (usesTrees() && dirtyScopes.containsKey(partition)) {
+            sweepForStaleReplica(partition);
+        }
     }
 
     StaleReplicas staleReplicas() {
@@ -115,6 +134,7 @@ final class SweepScheduler {
 
     /** A restart loses the record of missed votes, and so does a proposer that leaves. */
     void onPartitionReady(PartitionId partition) {
+        trees.rebuildIfNeeded(partition);
         markDirty(partition);
         if (readySinceStart.add(partition) || StrongPlacement.isRingSettled(shard)) {
             staleReplicas.addAllPeers(partition);
@@ -127,6 +147,10 @@ final class SweepScheduler {
         for (PartitionId partition : partitionIds) {
             if (dirtyScopes.containsKey(partition) || isRunning(partition)) {
                 staleReplicas.add(partition, member);
+                staleReplicas.setCatchingUp(
+                        partition,
+                        member,
+                        isRunning(partition) || scope(partition).hasTrackedKeys());
             }
         }
         staleReplicas.resetBackoff();
@@ -134,7 +158,16 @@ final class SweepScheduler {
     }
 
     private void markDirty(PartitionId partition) {
-        scope(partition).includeEntirePartition();
+        scope(partition).widenTo(SweepScope.Extent.UNSETTLED);
+    }
+
+    /** While a peer misses votes, knowing their keys saves comparing a whole leaf for each. */
+    void onRegisterChanged(PartitionId partition, Key key, boolean isSettled) {
+        if (isSettled && usesTrees() && !staleReplicas.mayMissVotes(partition)) {
+            var _ = scope(partition);
+        } else {
+            markDirty(partition, key);
+        }
     }
 
     void markDirty(PartitionId partition, Key key) {
@@ -212,7 +245,7 @@ final class SweepScheduler {
 
     private void scrub() {
         shard.environment().schedule(SCRUB_INTERVAL_NANOS, this::scrub);
-        partitionIds.forEach(this::markDirty);
+        partitionIds.forEach(partition -> scope(partition).widenTo(SweepScope.Extent.ALL));
         startRound();
     }
 
@@ -234,9 +267,8 @@ final class SweepScheduler {
         if (state != null
                 && (state.isComplete() || state.role() == ReplicaRole.NONE)
                 && StrongPlacement.isRingSettled(shard)) {
-            long[] hashes = scope(partition).hashes();
-            List<Key> keys = scope(partition).keys();
-            trackedKeyCount -= scope(partition).keyCount();
+            SweepScope scope = scope(partition);
+            trackedKeyCount -= scope.keyCount();
             dirtyScopes.remove(partition);
             partitions.checkPartitionRow(partition);
             boolean isLossAccepted = toSalvage.remove(partition);
@@ -245,18 +277,20 @@ final class SweepScheduler {
                             shard,
                             repair,
                             window,
+                            trees,
                             partition,
                             state,
                             isLossAccepted,
                             new SweepListener(partition, listener));
             waitingTombstones.onSweepStarted(partition);
             staleReplicas.onSweepStarted(partition);
-            if (hashes == null || isLossAccepted) {
-                nextSweepMillis.remove(partition);
-                sweep.start();
-            } else {
-                sweep.start(hashes, keys);
+            if (isLossAccepted) {
+                scope.widenTo(SweepScope.Extent.ALL);
             }
+            if (scope.extent() != SweepScope.Extent.TRACKED) {
+                nextSweepMillis.remove(partition);
+            }
+            sweep.start(scope, usesTrees() && state.role() != ReplicaRole.NONE);
         } else {
             listener.accept(null);
         }
@@ -283,6 +317,27 @@ final class SweepScheduler {
         }
 
         @Override
+        public void onTrackedKeysCompared(NodeId peer) {
+            staleReplicas.setCatchingUp(partition, peer, false);
+        }
+
+        @Override
+        public void onNotCompared(NodeId peer) {
+            staleReplicas.onNotCompared(partition, peer);
+            var _ = scope(partition);
+        }
+
+        @Override
+        public void onCompared() {
+            staleReplicas.onCompared(partition);
+        }
+
+        @Override
+        public void onNotSearched() {
+            markDirty(partition);
+        }
+
+        @Override
         public void onWaitingTombstone(long dueMillis) {
             waitingTombstones.add(partition, 1, dueMillis);
         }
@@ -299,11 +354,10 @@ final class SweepScheduler {
             return;
         }
         nextSweepMillis.merge(partition, result.nextSweepMillis(), Math::min);
-        if (result.isComplete()) {
-            staleReplicas.onSweepCompleted(partition);
-        } else {
+        if (!result.isComplete()) {
             markDirty(partition);
         }
+        trees.rebuildIfNeeded(partition);
         if (result.unrepairedKeyCount() == 0) {
             failureCounts.remove(partition);
         } else {

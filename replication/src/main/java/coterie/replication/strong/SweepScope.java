@@ -9,10 +9,18 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registers of a partition that the next sweep has to examine: some keys and key hashes, or
- * all.
+ * The registers of a partition that the next sweep has to examine: some keys and key hashes, and
+ * possibly those that it has to find by itself.
  */
 final class SweepScope {
+
+    /** Each includes the ones before it. */
+    enum Extent {
+        TRACKED,
+        /** See {@link RegisterDigests#UNSETTLED}. Without Merkle trees, this means all. */
+        UNSETTLED,
+        ALL
+    }
 
     private static final int INITIAL_CAPACITY = 16;
 
@@ -23,24 +31,28 @@ final class SweepScope {
     private final SortedSet<Key> keys = new TreeSet<>(Scan.ORDER);
 
     /**
-     * Stored with inverted sign bits, so that they sort in unsigned order. Null means the entire
-     * partition.
+     * Stored with inverted sign bits, so that they sort in unsigned order. Null if there were too
+     * many.
      */
     private long @Nullable [] hashes = new long[INITIAL_CAPACITY];
 
+    private Extent extent = Extent.TRACKED;
     private int size;
     private boolean hasEntireCollection;
 
     /**
-     * @param maxHashes the approximate number of hashes above which the scope becomes the entire
-     *     partition
+     * @param maxHashes the approximate number of hashes above which they are no longer tracked
      */
     SweepScope(int maxHashes) {
         this.maxHashes = maxHashes;
     }
 
-    void includeEntirePartition() {
-        hashes = null;
+    void widenTo(Extent wider) {
+        extent = wider.compareTo(extent) > 0 ? wider : extent;
+    }
+
+    Extent extent() {
+        return hashes == null && extent == Extent.TRACKED ? Extent.UNSETTLED : extent;
     }
 
     /**
@@ -91,10 +103,10 @@ final class SweepScope {
         size = distinct;
     }
 
-    /** The distinct hashes in unsigned order, or null for the whole partition. */
-    long @Nullable [] hashes() {
+    /** The distinct hashes in unsigned order. */
+    long[] hashes() {
         if (hashes == null) {
-            return null;
+            return new long[0];
         }
         removeDuplicates(hashes);
         return Arrays.stream(hashes, 0, size).map(hash -> hash ^ Long.MIN_VALUE).toArray();
@@ -112,12 +124,16 @@ final class SweepScope {
                 .toList();
     }
 
+    boolean hasTrackedKeys() {
+        return hashes != null && (size > 0 || !keys.isEmpty());
+    }
+
     int keyCount() {
         return keys.size();
     }
 
     /** Whether a sweep would examine only the registers that were added. */
     boolean isExact() {
-        return hashes != null && !hasEntireCollection;
+        return extent() == Extent.TRACKED && !hasEntireCollection;
     }
 }

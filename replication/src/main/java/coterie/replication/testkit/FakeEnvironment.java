@@ -1,6 +1,7 @@
 package coterie.replication.testkit;
 
 import coterie.replication.shard.Environment;
+import coterie.replication.strong.RegisterDigests;
 import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
@@ -103,7 +104,11 @@ public class FakeEnvironment implements Environment, Mailbox {
                         this::wallMillis,
                         () -> syncNanos,
                         diskRandom);
-        return new SimulatedShard(disk, partitioner, settings, shardEnvironment);
+        return new SimulatedShard(
+                disk,
+                partitioner,
+                settings.withRegisterDigester(RegisterDigests.DIGESTER),
+                shardEnvironment);
     }
 
     @Override

@@ -6,6 +6,7 @@ import coterie.replication.ShardFixture;
 import coterie.replication.repair.hint.HintDelivery;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.HintSettings;
+import coterie.replication.shard.TreeRebuilder;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.RepairReply;
@@ -14,6 +15,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.ReplicatedRecord;
+import coterie.storage.ShardTable;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
 import coterie.storage.StoredRecord;
@@ -128,7 +130,7 @@ class RepairLimitsTest {
         int[] attempts = new int[1];
         fixture.setEngineCallFilter(name -> !name.equals("rehash") || attempts[0]++ > 0);
 
-        new TreeRebuilder(fixture.n1().context())
+        new TreeRebuilder(fixture.n1().context(), ShardTable.RECORDS)
                 .rebuildPartition(PARTITION, () -> rebuilt.add(fixture.nowNanos()));
         fixture.advanceMillis(TreeRebuilder.RETRY_NANOS / 1_000_000 - 1);
         assertThat(rebuilt).isEmpty();

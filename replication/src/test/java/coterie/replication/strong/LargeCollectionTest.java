@@ -3,6 +3,7 @@ package coterie.replication.strong;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.RangeRequest;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Member;
 import coterie.storage.ShardTable;
@@ -38,10 +39,10 @@ class LargeCollectionTest {
 
     @Test
     @Tag("ci")
-    void sweepsOfABusyCollectionCompareOnlyItsChangedKeys() {
+    void sweepsWithoutDigestsCompareOnlyTheChangedKeysOfABusyCollection() {
         int keyCount = Integer.getInteger("collection.keys", 20_000);
         int changedKeys = 17_000; // more than one partition's share of the tracked keys
-        RangeCluster cluster = new RangeCluster(true, RangeFault.NONE);
+        RangeCluster cluster = new RangeCluster(true, RangeFault.NONE, ClusterVersion.V0_7);
         long[] comparedKeys = {0};
         cluster.shouldDrop =
                 (to, message) -> {

@@ -43,7 +43,7 @@ class StrongRepairTest {
     /** Long enough for a scheduled sweep to run. */
     private static final long SWEEP_WAIT_MILLIS = 3 * SweepScheduler.START_DELAY_NANOS / 1_000_000;
 
-    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(NODES.size());
+    private ScriptedCluster cluster = StrongScriptedCluster.bootstrap(NODES.size());
 
     /** The values in the node's registers, whether it voted for them or copied them. */
     private List<String> storedValues(String node) {
@@ -83,7 +83,8 @@ class StrongRepairTest {
     }
 
     @Test
-    void aRoundComparesOnlyTheRegistersThatHaveChangedAndRepairsThem() {
+    void aRoundWithoutDigestsComparesOnlyTheRegistersThatHaveChangedAndRepairsThem() {
+        cluster = StrongScriptedCluster.bootstrap(NODES.size(), ClusterVersion.V0_7);
         IntStream.range(0, 300).forEach(i -> putOrDelete(cluster, "n1", "k" + i, "old"));
         cluster.advanceMillis(SWEEP_WAIT_MILLIS);
         sweep(cluster, NODES);

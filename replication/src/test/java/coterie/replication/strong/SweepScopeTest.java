@@ -23,12 +23,14 @@ class SweepScopeTest {
     }
 
     @Test
-    void scopeBecomesEntirePartitionWhenTooManyKeysChange() {
+    void keysHaveToBeSearchedForWhenThereAreTooMany() {
         LongStream.range(0, 64).forEach(scope::add);
         assertThat(scope.hashes()).hasSize(64);
+        assertThat(scope.extent()).isEqualTo(SweepScope.Extent.TRACKED);
 
         scope.add(64);
-        assertThat(scope.hashes()).isNull();
+        assertThat(scope.hashes()).isEmpty();
+        assertThat(scope.extent()).isEqualTo(SweepScope.Extent.UNSETTLED);
     }
 
     @Test

@@ -2,6 +2,7 @@ package coterie.simulator.cluster;
 
 import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.rollback.RunHistory;
+import coterie.replication.strong.RegisterDigests;
 import coterie.replication.strong.StrongShard;
 import coterie.replication.testkit.ClockDrift;
 import coterie.ring.Key;
@@ -331,6 +332,7 @@ final class Machine {
                         .withQueue(cluster.maxQueuedUpdates(), 64L << 20)
                         .withMaxHintBytes(scenario.repairConfig().maxHintBytes())
                         .withMemtableBytes(MEMTABLE_BYTES)
+                        .withRegisterDigester(RegisterDigests.DIGESTER)
                         .withMaxPrunableEntries(scenario.maxPrunableContextEntries());
         return fault == PlantedFault.ACKNOWLEDGES_EARLY
                 ? settings.withDurability(Durability.ASYNC, Duration.ofMillis(200))

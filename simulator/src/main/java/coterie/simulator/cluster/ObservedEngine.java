@@ -18,6 +18,7 @@ import coterie.storage.RegisterReadListener;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterUpdateListener;
 import coterie.storage.ShardCorruption;
+import coterie.storage.ShardTable;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
@@ -258,19 +259,24 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
-    public void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener) {
+    public void readTreeNode(
+            ShardTable table, TreeQuery query, Consumer<@Nullable TreeView> listener) {
         engine.readTreeNode(
-                query, view -> listener.accept(engineFaults.alterTreeView(query, view)));
+                table, query, view -> listener.accept(engineFaults.alterTreeView(query, view)));
     }
 
     @Override
-    public void readSegments(SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener) {
-        engine.readSegments(query, listener);
+    public void readSegments(
+            ShardTable table,
+            SegmentQuery query,
+            Consumer<SegmentQuery.@Nullable Result> listener) {
+        engine.readSegments(table, query, listener);
     }
 
     @Override
-    public void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener) {
-        engine.rehash(rehash, listener);
+    public void rehash(
+            ShardTable table, Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener) {
+        engine.rehash(table, rehash, listener);
     }
 
     @Override

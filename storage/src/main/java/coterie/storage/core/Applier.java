@@ -253,7 +253,8 @@ final class Applier {
                         pending.partition(),
                         new LayeredRows(overlays.withTop(group), snapshot),
                         group::getOrCreateChanges,
-                        key -> changeIndexFor(key, snapshot));
+                        key -> changeIndexFor(key, snapshot),
+                        settings.registerDigester());
         return new AppliedUpdate.AwaitingSync<>(listener, pending.update().apply(rows));
     }
 

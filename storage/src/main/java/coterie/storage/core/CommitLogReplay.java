@@ -12,6 +12,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.LogMark;
 import coterie.storage.log.LogTail;
+import coterie.storage.merkle.RegisterDigester;
 import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.Row;
 import coterie.storage.table.RowKeys;
@@ -62,6 +63,7 @@ final class CommitLogReplay {
             Partitioner partitioner,
             long maxMemtableBytes,
             KeyedHash hash,
+            RegisterDigester digester,
             System.Logger logger) {
         this.tables = tables;
         this.commitLog = commitLog;
@@ -70,7 +72,7 @@ final class CommitLogReplay {
         this.logger = logger;
         this.maxMemtableBytes = maxMemtableBytes;
         this.hash = hash;
-        this.treeRecovery = new TreeRecovery(tables, partitioner, logger);
+        this.treeRecovery = new TreeRecovery(tables, partitioner, digester, logger);
         this.memtable = new Memtable(hash);
     }
 
@@ -148,7 +150,7 @@ final class CommitLogReplay {
     }
 
     /** The Merkle trees, after {@link #recover}. */
-    TreeUpdater trees() {
+    TreeRecovery.Trees trees() {
         return treeRecovery.trees();
     }
 

@@ -117,6 +117,7 @@ public final class Engine implements StorageEngine {
                         partitioner,
                         memtableBytes,
                         hash,
+                        settings.registerDigester(),
                         runtime.logger());
         ShardState recoveredState =
                 disk.hasRunBefore() && tables.readState() == null
@@ -124,9 +125,7 @@ public final class Engine implements StorageEngine {
                         : replay.recover();
         recoveredCommitNumber = replay.reachedCommitNumber(recoveredState);
         dotSequence = new DotSequence(recoveredState, runId, runtime.random());
-        ShardTrees trees =
-                new ShardTrees(
-                        tables, partitioner, replay.trees(), settings.recordsPerLeaf(), runtime);
+        ShardTrees trees = new ShardTrees(tables, partitioner, replay.trees(), settings, runtime);
         long records = tables.usage().records();
         buffers = new WriteBuffers(settings.durability() == Durability.ASYNC, records, hash);
         RowScrubber scrubber = new RowScrubber(tables, buffers, partitioner, runId);
@@ -428,20 +427,25 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
-    public void readTreeNode(TreeQuery query, Consumer<@Nullable TreeView> listener) {
+    public void readTreeNode(
+            ShardTable table, TreeQuery query, Consumer<@Nullable TreeView> listener) {
         TreeUpdater.validate(partitioner, query);
-        submitTreeTask(new TreeTask.QueryTask(query, listener), listener);
+        submitTreeTask(new TreeTask.QueryTask(table, query, listener), listener);
     }
 
     @Override
-    public void readSegments(SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener) {
-        submitTreeTask(new TreeTask.SegmentTask(query, listener), listener);
+    public void readSegments(
+            ShardTable table,
+            SegmentQuery query,
+            Consumer<SegmentQuery.@Nullable Result> listener) {
+        submitTreeTask(new TreeTask.SegmentTask(table, query, listener), listener);
     }
 
     @Override
-    public void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener) {
+    public void rehash(
+            ShardTable table, Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener) {
         TreeUpdater.validate(partitioner, rehash);
-        submitTreeTask(new TreeTask.RehashTask(rehash, listener), listener);
+        submitTreeTask(new TreeTask.RehashTask(table, rehash, listener), listener);
     }
 
     private void submitTreeTask(TreeTask request, Consumer<?> listener) {

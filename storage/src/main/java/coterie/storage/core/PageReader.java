@@ -102,6 +102,12 @@ final class PageReader {
                     resumes && after != null ? KeyRange.successor(after) : prefix,
                     _ -> true);
         }
+
+        Range resumedAfter(byte @Nullable [] after) {
+            return after == null || Arrays.compareUnsigned(after, from) < 0
+                    ? this
+                    : new Range(table, prefix, KeyRange.successor(after), isBeforeEnd);
+        }
     }
 
     /**
@@ -198,16 +204,25 @@ final class PageReader {
                 page.from(), entries, page.to(), page.isAtEnd(), page.isIndexComplete());
     }
 
-    Page<Scan.Entry, Key> records(Scan scan) {
-        HashRange hashes = scan.range() == null ? new HashRange(0, -1L) : scan.range();
-        byte[] prefix = RowKeys.partition(scan.partition());
+    private static Range hashRange(
+            ShardTable table,
+            PartitionId partition,
+            @Nullable HashRange range,
+            @Nullable Key after,
+            @Nullable Key upTo) {
+        HashRange hashes = range == null ? new HashRange(0, -1L) : range;
+        byte[] prefix = RowKeys.partition(partition);
         byte[] from =
-                scan.after() == null
+                after == null
                         ? ByteBuffer.allocate(prefix.length + Long.BYTES)
                                 .put(prefix)
                                 .putLong(hashes.first())
                                 .array()
-                        : KeyRange.successor(KeyCodec.recordKey(scan.partition(), scan.after()));
+                        : KeyRange.successor(KeyCodec.recordKey(partition, after));
+        if (upTo != null) {
+            byte[] last = KeyCodec.recordKey(partition, upTo);
+            return new Range(table, prefix, from, row -> Arrays.compareUnsigned(row, last) <= 0);
+        }
         // A truncated key is reported when it is decoded.
         Predicate<byte[]> isBeforeEnd =
                 row ->
@@ -216,7 +231,12 @@ final class PageReader {
                                                 ByteBuffer.wrap(row).getLong(prefix.length),
                                                 hashes.last())
                                         <= 0;
-        Range range = new Range(ShardTable.RECORDS, prefix, from, isBeforeEnd);
+        return new Range(table, prefix, from, isBeforeEnd);
+    }
+
+    Page<Scan.Entry, Key> records(Scan scan) {
+        Range range =
+                hashRange(ShardTable.RECORDS, scan.partition(), scan.range(), scan.after(), null);
         return readPage(
                 range,
                 scan.maxRecords(),
@@ -231,9 +251,9 @@ final class PageReader {
                 });
     }
 
-    private Page<RegisterRowScan.Entry, Key> registerRows(RegisterRowScan scan) {
+    Page<RegisterRowScan.Entry, Key> registerRows(RegisterRowScan scan) {
         return registerRows(
-                range(ShardTable.REGISTERS, scan.partition(), scan.after()),
+                hashRange(ShardTable.REGISTERS, scan.partition(), scan.range(), scan.after(), null),
                 scan.maxRows(),
                 scan.maxBytes());
     }
@@ -252,6 +272,16 @@ final class PageReader {
                             .putLong(hash)
                             .array();
             ranges.add(Range.after(ShardTable.REGISTERS, prefix, after));
+        }
+        for (RegisterLookup.Span span : lookup.spans()) {
+            ranges.add(
+                    hashRange(
+                                    ShardTable.REGISTERS,
+                                    lookup.partition(),
+                                    span.hashes(),
+                                    span.after(),
+                                    span.upTo())
+                            .resumedAfter(after));
         }
         for (Key key : lookup.keys()) {
             byte[] exactKey = KeyCodec.recordKey(lookup.partition(), key);
@@ -418,7 +448,6 @@ final class PageReader {
                 });
     }
 
-    /** Skips the partition-wide row, whose key is just the prefix. */
     private static Range range(ShardTable table, PartitionId partition, @Nullable Key after) {
         byte[] prefix = RowKeys.partition(partition);
         return Range.after(

@@ -152,6 +152,7 @@ public final class Salvage {
                                 shard.partitioner(),
                                 shard.settings().memtableBytes(),
                                 hash,
+                                shard.settings().registerDigester(),
                                 LOG)
                         .recoverFrom(state);
         // A lower number would look like a rollback of the whole node.

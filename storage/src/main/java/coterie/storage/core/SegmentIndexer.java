@@ -6,9 +6,9 @@ import coterie.ring.Partitioner;
 import coterie.storage.KeyRange;
 import coterie.storage.Page;
 import coterie.storage.Scan;
-import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.core.DigestedTable.DigestedRow;
 import coterie.storage.merkle.CollectionSegments;
 import coterie.storage.merkle.SegmentScan;
 import coterie.storage.merkle.TreeContribution;
@@ -33,6 +33,7 @@ final class SegmentIndexer {
     private static final long RETRY_NANOS = 1_000_000_000L;
 
     private final Tables tables;
+    private final DigestedTable table;
     private final Partitioner partitioner;
     private final CollectionSegments segments;
     private final EngineRuntime runtime;
@@ -46,10 +47,12 @@ final class SegmentIndexer {
 
     SegmentIndexer(
             Tables tables,
+            DigestedTable table,
             Partitioner partitioner,
             CollectionSegments segments,
             EngineRuntime runtime) {
         this.tables = tables;
+        this.table = table;
         this.partitioner = partitioner;
         this.segments = segments;
         this.runtime = runtime;
@@ -122,12 +125,13 @@ final class SegmentIndexer {
     }
 
     private Runnable readPage(SegmentScan scan, Key after, OverlayStack overlays) {
-        Page<Scan.Entry, Key> page;
+        Page<DigestedRow, Key> page;
         try (ReadView view = tables.scanView().open()) {
             HashRange hash = new HashRange(after.hash(), after.hash());
             page =
-                    new PageReader(overlays, view)
-                            .records(
+                    table.reader()
+                            .apply(
+                                    new PageReader(overlays, view),
                                     new Scan(
                                             partitioner.of(after),
                                             hash,
@@ -138,9 +142,9 @@ final class SegmentIndexer {
         Key last = page.resumeAfter();
         Key upTo = last != null && last.compareTo(scan.end()) < 0 ? last : scan.end();
         Map<Key, @Nullable TreeContribution> records = new HashMap<>();
-        for (Scan.Entry entry : page.entries()) {
+        for (DigestedRow entry : page.entries()) {
             if (entry.key().compareTo(upTo) <= 0) {
-                records.put(entry.key(), TreeUpdater.contributionOf(entry.key(), entry.lookup()));
+                records.put(entry.key(), entry.contribution());
             }
         }
         return () -> segments.addPage(scan, records, upTo);
@@ -151,7 +155,7 @@ final class SegmentIndexer {
         List<Key> boundaries = new ArrayList<>();
         byte[] next = from;
         try (ReadView view = tables.scanView().open();
-                SortedTables.Cursor cursor = view.cursor(ShardTable.LISTING)) {
+                SortedTables.Cursor cursor = view.cursor(table.listing())) {
             for (int i = 0; i < PAGE_LISTED_KEYS && next != null; i++) {
                 next = cursor.seek(next) ? examine(cursor.key(), boundaries) : null;
             }
@@ -180,7 +184,7 @@ final class SegmentIndexer {
                 boundaries.add(key);
             }
         } catch (MalformedException e) {
-            tables.reportCorruption(ShardTable.LISTING, e);
+            tables.reportCorruption(table.listing(), e);
         }
         return KeyRange.successor(row);
     }

@@ -1,24 +1,22 @@
 package coterie.storage.core;
 
-import coterie.ring.Key;
 import coterie.ring.Partitioner;
-import coterie.storage.Page;
-import coterie.storage.Scan;
 import coterie.storage.ScrubScan;
+import coterie.storage.ShardTable;
 import coterie.storage.core.UpdateQueue.TreeTask;
+import coterie.storage.merkle.RegisterDigester;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.SegmentQuery;
-import coterie.storage.merkle.TreeQuery;
-import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
 import coterie.storage.merkle.VersionDigest;
+import coterie.storage.table.RowChanges;
 import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Updates, checkpoints and queries the Merkle trees of one shard. Only the writer calls it, between
- * commits, so the trees always reflect the last commit and need no lock.
+ * Updates, checkpoints and queries the Merkle trees of a shard's records and registers. Only the
+ * writer calls it, between commits, so the trees always reflect the last commit and need no lock.
  */
 final class ShardTrees {
 
@@ -32,12 +30,14 @@ final class ShardTrees {
     private final Partitioner partitioner;
     private final EngineRuntime runtime;
     private final TreeUpdater treeUpdater;
-    private final TreeGrowth growth;
-    private final SegmentIndexer indexer;
+    private final TableTrees records;
+    private final TableTrees registers;
+    private final RegisterDigester digester;
     private final TreeAudit audit;
 
     private TreeCheckpoint.@Nullable CommitMarker lastFullCheckpoint;
     private int checkpointNumber;
+    private boolean hasRegisters;
 
     /** How many more changes may be appended before they outgrow the last full checkpoint. */
     private long changeAllowance;
@@ -48,21 +48,39 @@ final class ShardTrees {
     ShardTrees(
             Tables tables,
             Partitioner partitioner,
-            TreeUpdater treeUpdater,
-            int recordsPerLeaf,
+            TreeRecovery.Trees recovered,
+            StorageSettings settings,
             EngineRuntime runtime) {
-        this.growth = new TreeGrowth(tables, recordsPerLeaf);
         this.tables = tables;
         this.partitioner = partitioner;
-        this.treeUpdater = treeUpdater;
+        this.treeUpdater = recovered.records();
+        this.hasRegisters = recovered.hasRegisters();
+        this.digester = settings.registerDigester();
         this.runtime = runtime;
-        this.indexer = new SegmentIndexer(tables, partitioner, treeUpdater.segments(), runtime);
+        this.records =
+                new TableTrees(
+                        tables,
+                        DigestedTable.RECORDS,
+                        WriteBuffers::recordCount,
+                        partitioner,
+                        treeUpdater,
+                        settings.recordsPerLeaf(),
+                        runtime);
+        this.registers =
+                new TableTrees(
+                        tables,
+                        DigestedTable.registers(digester),
+                        _ -> tables.usage().registers(),
+                        partitioner,
+                        recovered.registers(),
+                        settings.recordsPerLeaf(),
+                        runtime);
         this.audit = new TreeAudit(tables, partitioner, treeUpdater);
     }
 
     /** Returns the time until {@link #runQueuedTasks} has work other than requests. */
     long waitNanos() {
-        return indexer.waitNanos();
+        return Math.min(records.indexer().waitNanos(), registers.indexer().waitNanos());
     }
 
     void onGroupSynced(WriteBatch group) {
@@ -73,6 +91,14 @@ final class ShardTrees {
                     entry.key(), before.contribution(), before.isCorrupt(), entry.record());
             audit.onRecordChanged(entry);
         }
+        RowChanges changes = group.sideTableChanges();
+        if (changes != null && !changes.registerChanges().isEmpty()) {
+            changes.registerChanges().forEach(registers.updater()::apply);
+            if (!hasRegisters) {
+                hasRegisters = true;
+                lastFullCheckpoint = null; // it lacks their trees
+            }
+        }
     }
 
     /**
@@ -82,7 +108,8 @@ final class ShardTrees {
      * @param commit the number of the last commit
      */
     void runQueuedTasks(UpdateQueue queue, long commit, WriteBuffers buffers) {
-        indexer.advance(buffers);
+        records.indexer().advance(buffers);
+        registers.indexer().advance(buffers);
         boolean shouldContinue = true;
         for (int remainingTasks = MAX_TASKS_PER_ITERATION;
                 shouldContinue && remainingTasks > 0;
@@ -91,12 +118,12 @@ final class ShardTrees {
             tables.corruptionReports().drainTo(treeUpdater);
             switch (task) {
                 case null -> shouldContinue = false;
-                case TreeTask.QueryTask(var query, var listener) -> {
-                    TreeView view = view(query, commit, buffers);
+                case TreeTask.QueryTask(var table, var query, var listener) -> {
+                    TreeView view = treesOf(table).view(query, commit, buffers);
                     runtime.post(() -> listener.accept(view));
                 }
-                case TreeTask.SegmentTask(var query, var listener) -> {
-                    SegmentQuery.Result result = treeUpdater.segments().read(query);
+                case TreeTask.SegmentTask(var table, var query, var listener) -> {
+                    SegmentQuery.Result result = treesOf(table).updater().segments().read(query);
                     runtime.post(() -> listener.accept(result));
                 }
                 case TreeTask.AuditTask(var scan, var checked, var listener) -> {
@@ -104,8 +131,8 @@ final class ShardTrees {
                     runtime.post(() -> listener.accept(step));
                     shouldContinue = false;
                 }
-                case TreeTask.RehashTask(var rehash, var listener) -> {
-                    Rehash.StepResult step = rehash(rehash, buffers);
+                case TreeTask.RehashTask(var table, var rehash, var listener) -> {
+                    Rehash.StepResult step = treesOf(table).rehash(rehash, buffers);
                     runtime.post(() -> listener.accept(step));
                     shouldContinue = false;
                 }
@@ -129,26 +156,8 @@ final class ShardTrees {
                 });
     }
 
-    private TreeView view(TreeQuery query, long commit, WriteBuffers buffers) {
-        TreeView view = treeUpdater.view(query, commit);
-        TreeShape shape = treeUpdater.shape(query.partition());
-        return query.level() == 0
-                        && !growth.targetShape(query.partition(), shape, buffers.recordCount())
-                                .equals(shape)
-                ? view.withNeedsSplit()
-                : view;
-    }
-
-    private Rehash.StepResult rehash(Rehash rehash, WriteBuffers buffers) {
-        TreeShape shape = treeUpdater.shape(rehash.partition());
-        if (rehash.leaves().withSplits(shape.splits()).equals(shape.allLeaves())) {
-            TreeShape targetShape =
-                    growth.targetShape(rehash.partition(), shape, buffers.recordCount());
-            if (!targetShape.equals(shape)) {
-                treeUpdater.reshape(rehash.partition(), targetShape);
-            }
-        }
-        return treeUpdater.rehash(rehash, scan -> read(scan, buffers.syncedOverlays()));
+    private TableTrees treesOf(ShardTable table) {
+        return table == ShardTable.REGISTERS ? registers : records;
     }
 
     /** Completes all queued tree requests with null, because the writer is stopping. */
@@ -167,6 +176,8 @@ final class ShardTrees {
      */
     TreeCheckpoint checkpoint(ShardState state) {
         tables.corruptionReports().drainTo(treeUpdater);
+        TreeRecovery.Trees trees =
+                new TreeRecovery.Trees(treeUpdater, registers.updater(), hasRegisters);
         TreeCheckpoint checkpoint;
         if (isLastCheckpointSaved && lastFullCheckpoint != null && changeAllowance > 0) {
             checkpoint =
@@ -174,10 +185,11 @@ final class ShardTrees {
                             lastFullCheckpoint,
                             ++checkpointNumber,
                             state.commitNumber(),
-                            treeUpdater.takeChanges(false));
+                            trees,
+                            digester);
             changeAllowance -= CHECKPOINT_OVERHEAD + checkpoint.size();
         } else {
-            checkpoint = TreeCheckpoint.full(treeUpdater, partitioner, state);
+            checkpoint = TreeCheckpoint.full(trees, partitioner, state, digester);
             lastFullCheckpoint = checkpoint.base();
             checkpointNumber = 0;
             changeAllowance =
@@ -215,12 +227,6 @@ final class ShardTrees {
             runtime.logger()
                     .log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);
             tables.replaceTrees(state, _ -> {});
-        }
-    }
-
-    private Page<Scan.Entry, Key> read(Scan scan, OverlayStack synced) {
-        try (ReadView view = tables.writerView().open()) {
-            return new PageReader(synced, view).records(scan);
         }
     }
 }

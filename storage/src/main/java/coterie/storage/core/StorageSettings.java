@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.storage.Purge;
 import coterie.storage.ShardMap;
+import coterie.storage.merkle.RegisterDigester;
 import java.time.Duration;
 
 /**
@@ -24,6 +25,7 @@ import java.time.Duration;
  *     pruned; see {@link coterie.storage.Purge}
  * @param recordsPerLeaf the mean number of records above which the leaves of a Merkle tree are
  *     split
+ * @param registerDigester gives the registers of strong keys their Merkle trees
  */
 public record StorageSettings(
         int shards,
@@ -35,7 +37,8 @@ public record StorageSettings(
         long maxHintBytes,
         long memtableBytes,
         int maxPrunableEntries,
-        int recordsPerLeaf) {
+        int recordsPerLeaf,
+        RegisterDigester registerDigester) {
 
     private static final long MIB = 1L << 20;
 
@@ -106,7 +109,8 @@ public record StorageSettings(
                 1024 * MIB,
                 16 * MIB,
                 Purge.MAX_RETAINED_PRUNABLE_ENTRIES,
-                1_024);
+                1_024,
+                RegisterDigester.OF_CONTENT);
     }
 
     public StorageSettings withDurability(Durability newDurability, Duration interval) {
@@ -120,7 +124,8 @@ public record StorageSettings(
                 maxHintBytes,
                 memtableBytes,
                 maxPrunableEntries,
-                recordsPerLeaf);
+                recordsPerLeaf,
+                registerDigester);
     }
 
     public StorageSettings withReserveBytes(long bytes) {
@@ -161,7 +166,23 @@ public record StorageSettings(
                 maxHintBytes,
                 memtableBytes,
                 maxPrunableEntries,
-                records);
+                records,
+                registerDigester);
+    }
+
+    public StorageSettings withRegisterDigester(RegisterDigester digester) {
+        return new StorageSettings(
+                shards,
+                durability,
+                syncInterval,
+                reserveBytes,
+                mapSize,
+                queue,
+                maxHintBytes,
+                memtableBytes,
+                maxPrunableEntries,
+                recordsPerLeaf,
+                digester);
     }
 
     private StorageSettings with(
@@ -181,6 +202,7 @@ public record StorageSettings(
                 newHintBytes,
                 newMemtableBytes,
                 newMaxPrunableEntries,
-                recordsPerLeaf);
+                recordsPerLeaf,
+                registerDigester);
     }
 }

@@ -10,11 +10,13 @@ import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.codec.TreeChangesCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.core.SortedTables.Transaction;
+import coterie.storage.core.TreeRecovery.Trees;
+import coterie.storage.merkle.RegisterDigester;
 import coterie.storage.merkle.TreeChanges;
 import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.table.RowKeys;
 import java.nio.ByteBuffer;
-import java.util.Collections;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -32,14 +34,41 @@ import org.jspecify.annotations.Nullable;
  *
  * @param base identifies the last full checkpoint
  * @param number 0 for a full checkpoint, and counts the following ones
- * @param images empty unless the checkpoint is full
+ * @param parts one for the records, and one for the registers if there are any
  */
-record TreeCheckpoint(
-        CommitMarker base,
-        int number,
-        long commit,
-        SortedMap<PartitionId, TreeSnapshot> images,
-        TreeChanges changes) {
+record TreeCheckpoint(CommitMarker base, int number, long commit, List<Part> parts) {
+
+    /**
+     * The trees of one table.
+     *
+     * @param keyPrefix precedes the keys of its saved rows
+     * @param images empty unless the checkpoint is full
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Part(
+            byte[] keyPrefix, SortedMap<PartitionId, TreeSnapshot> images, TreeChanges changes) {
+
+        static Part take(byte[] keyPrefix, TreeUpdater trees, List<PartitionId> toSaveInFull) {
+            SortedMap<PartitionId, TreeSnapshot> images = new TreeMap<>();
+            toSaveInFull.forEach(partition -> images.put(partition, trees.image(partition)));
+            return new Part(keyPrefix, images, trees.takeChanges(!images.isEmpty()));
+        }
+
+        long size() {
+            return changes.size()
+                    + images.values().stream().mapToLong(image -> image.digests().size()).sum();
+        }
+
+        byte[] key(byte[] suffix) {
+            return ByteBuffer.allocate(keyPrefix.length + suffix.length)
+                    .put(keyPrefix)
+                    .put(suffix)
+                    .array();
+        }
+    }
+
+    /** The changes of one table's trees, as a checkpoint has saved them. */
+    record SavedChanges(CommitMarker base, int number, long commit, TreeChanges changes) {}
 
     /**
      * The size of a row that fits in one LMDB page. A longer row needs adjacent free pages, and
@@ -51,6 +80,9 @@ record TreeCheckpoint(
     static final byte[] MARKER_KEY = {-1, -1};
 
     private static final int CHANGES_KEY_PREFIX = 0xfffe;
+
+    /** Older releases ignore these rows, and delete them at their first checkpoint. */
+    private static final short REGISTERS_KEY_PREFIX = (short) 0xfffd;
 
     /** The commit of a full checkpoint, and the run of the shard that made it. */
     record CommitMarker(long runId, long commit) {
@@ -71,35 +103,62 @@ record TreeCheckpoint(
         }
     }
 
-    static TreeCheckpoint full(TreeUpdater trees, Partitioner partitioner, ShardState state) {
-        SortedMap<PartitionId, TreeSnapshot> images = new TreeMap<>();
-        partitioner.all().forEach(partition -> images.put(partition, trees.image(partition)));
+    static TreeCheckpoint full(
+            Trees trees, Partitioner partitioner, ShardState state, RegisterDigester digester) {
         return new TreeCheckpoint(
                 new CommitMarker(state.runId(), state.commitNumber()),
                 0,
                 state.commitNumber(),
-                images,
-                trees.takeChanges(true));
+                takeParts(trees, partitioner.all(), digester));
     }
 
     static TreeCheckpoint incremental(
-            CommitMarker base, int number, long commit, TreeChanges changes) {
-        return new TreeCheckpoint(base, number, commit, Collections.emptySortedMap(), changes);
+            CommitMarker base, int number, long commit, Trees trees, RegisterDigester digester) {
+        return new TreeCheckpoint(base, number, commit, takeParts(trees, List.of(), digester));
+    }
+
+    private static List<Part> takeParts(
+            Trees trees, List<PartitionId> toSaveInFull, RegisterDigester digester) {
+        Part records = Part.take(new byte[0], trees.records(), toSaveInFull);
+        return trees.hasRegisters()
+                ? List.of(
+                        records,
+                        Part.take(registerPrefix(digester), trees.registers(), toSaveInFull))
+                : List.of(records);
+    }
+
+    private static byte[] registerPrefix(RegisterDigester digester) {
+        return ByteBuffer.allocate(Short.BYTES + 1)
+                .putShort(REGISTERS_KEY_PREFIX)
+                .put((byte) digester.format())
+                .array();
+    }
+
+    /** Returns the saved rows of the registers' trees, under the keys that the records' have. */
+    static SortedMap<byte[], ByteBuffer> registerRows(
+            SortedMap<byte[], ByteBuffer> rows, RegisterDigester digester) {
+        byte[] prefix = registerPrefix(digester);
+        SortedMap<byte[], ByteBuffer> selected = new TreeMap<>(Arrays::compareUnsigned);
+        rows.forEach((key, row) -> {
+            if (Arrays.mismatch(key, prefix) == prefix.length) {
+                selected.put(Arrays.copyOfRange(key, prefix.length, key.length), row);
+            }
+        });
+        return selected;
     }
 
     /** The number of leaves and segments. */
     long size() {
-        return changes.size()
-                + images.values().stream().mapToLong(image -> image.digests().size()).sum();
+        return parts.stream().mapToLong(Part::size).sum();
     }
 
     void save(Transaction transaction) {
         if (number == 0) {
             transaction.clear(ShardTable.TREES);
-            saveTrees(transaction, CHUNK_BYTES);
+            parts.forEach(part -> saveTrees(transaction, part, CHUNK_BYTES));
             transaction.putOrRemove(ShardTable.TREES, MARKER_KEY, base.encode());
         }
-        saveChanges(transaction);
+        parts.forEach(part -> saveChanges(transaction, part));
     }
 
     /**
@@ -107,30 +166,37 @@ record TreeCheckpoint(
      * older releases can read.
      */
     void saveAtShutdown(Transaction transaction) {
-        saveTrees(transaction, Integer.MAX_VALUE);
-        if (changes.size() > 0) {
-            saveChanges(transaction);
+        for (Part part : parts) {
+            saveTrees(transaction, part, Integer.MAX_VALUE);
+            if (part.changes().size() > 0) {
+                saveChanges(transaction, part);
+            }
         }
     }
 
-    private void saveTrees(Transaction transaction, int chunkBytes) {
+    private void saveTrees(Transaction transaction, Part part, int chunkBytes) {
         Output row = new Output();
-        images.forEach((partition, image) -> {
-            row.clear();
-            TreeCodec.encode(row, new TreeCodec.TreesAtCommit(commit, image));
-            saveChunks(
-                    transaction, RowKeys.partition(partition), row.array(), row.size(), chunkBytes);
-        });
+        part.images()
+                .forEach((partition, image) -> {
+                    row.clear();
+                    TreeCodec.encode(row, new TreeCodec.TreesAtCommit(commit, image));
+                    saveChunks(
+                            transaction,
+                            part.key(RowKeys.partition(partition)),
+                            row.array(),
+                            row.size(),
+                            chunkBytes);
+                });
     }
 
-    private void saveChanges(Transaction transaction) {
+    private void saveChanges(Transaction transaction, Part part) {
         Output out = new Output();
         out.u64(base.runId());
         out.u64(base.commit());
         out.u64(commit);
-        TreeChangesCodec.encode(out, changes);
+        TreeChangesCodec.encode(out, part.changes());
         byte[] row = RegisterRowCodec.encode(out.toBytes());
-        saveChunks(transaction, changesKey(number), row, row.length, CHUNK_BYTES);
+        saveChunks(transaction, part.key(changesKey(number)), row, row.length, CHUNK_BYTES);
     }
 
     /** The last chunk is always shorter than a full one, which marks the end. */
@@ -147,15 +213,15 @@ record TreeCheckpoint(
         }
     }
 
-    /** Reads a checkpoint without its images, or returns null if there is none with this number. */
-    static @Nullable TreeCheckpoint readChanges(SortedMap<byte[], ByteBuffer> rows, int number)
+    /** Returns null if there is no checkpoint with this number. */
+    static @Nullable SavedChanges readChanges(SortedMap<byte[], ByteBuffer> rows, int number)
             throws MalformedException {
         ByteBuffer row = joinChunks(rows, changesKey(number));
         if (!row.hasRemaining()) {
             return null;
         }
         Input in = new Input(RegisterRowCodec.decode(row));
-        return incremental(
+        return new SavedChanges(
                 new CommitMarker(in.u64(), in.u64()),
                 number,
                 in.u64(),

@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
  *
  * @param recordsPerLeaf the mean number of records above which leaves are split
  */
-record TreeGrowth(Tables tables, int recordsPerLeaf) {
+record TreeGrowth(Tables tables, ShardTable table, int recordsPerLeaf) {
 
     /**
      * The number of hashes to sample, which gives the estimate a relative standard error of 1/8.
@@ -40,7 +40,7 @@ record TreeGrowth(Tables tables, int recordsPerLeaf) {
         }
     }
 
-    private static long estimateHashes(ReadView view, PartitionId partition, HashRange range) {
+    private long estimateHashes(ReadView view, PartitionId partition, HashRange range) {
         long hash = range.first();
         for (int found = 0; found < SAMPLES; found++) {
             hash = nextHash(view, partition, hash + 1, range.last());
@@ -55,12 +55,11 @@ record TreeGrowth(Tables tables, int recordsPerLeaf) {
         return (long) (SAMPLES / sampledFraction);
     }
 
-    private static long nextHash(
-            ReadView view, PartitionId partition, long from, long defaultHash) {
+    private long nextHash(ReadView view, PartitionId partition, long from, long defaultHash) {
         long[] next = {defaultHash};
         ByteBuffer start = ByteBuffer.allocate(Short.BYTES + Long.BYTES);
         view.walk(
-                ShardTable.RECORDS,
+                table,
                 start.putShort((short) partition.value()).putLong(from).array(),
                 (key, _) -> {
                     if (key.remaining() >= start.capacity()

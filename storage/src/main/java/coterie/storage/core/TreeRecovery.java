@@ -4,6 +4,7 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.RecordLookup;
+import coterie.storage.RegisterRow;
 import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
@@ -13,6 +14,8 @@ import coterie.storage.codec.TreeCodec;
 import coterie.storage.core.TreeCheckpoint.CommitMarker;
 import coterie.storage.core.WriteBatch.RecordSummary;
 import coterie.storage.log.LogTail;
+import coterie.storage.merkle.RegisterDigester;
+import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.RowKeys;
 import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Siblings;
@@ -34,31 +37,59 @@ import org.jspecify.annotations.Nullable;
  */
 final class TreeRecovery {
 
+    /**
+     * The trees of both tables that have them.
+     *
+     * @param hasRegisters if false, a checkpoint omits their trees
+     */
+    record Trees(TreeUpdater records, TreeUpdater registers, boolean hasRegisters) {}
+
     private final Tables tables;
     private final Partitioner partitioner;
+    private final RegisterDigester digester;
     private final System.Logger log;
-    private @Nullable TreeUpdater trees;
+    private @Nullable Trees trees;
 
-    TreeRecovery(Tables tables, Partitioner partitioner, System.Logger log) {
+    TreeRecovery(
+            Tables tables, Partitioner partitioner, RegisterDigester digester, System.Logger log) {
         this.tables = tables;
         this.partitioner = partitioner;
+        this.digester = digester;
         this.log = log;
     }
 
     /** Returns the recovered trees. Trees that could not be restored are marked as untrusted. */
-    TreeUpdater trees() {
-        boolean isEmpty = tables.usage().records() == 0;
-        return trees == null || isEmpty ? new TreeUpdater(partitioner, isEmpty) : trees;
+    Trees trees() {
+        boolean hasRegisters = hasRegisters();
+        return new Trees(
+                orNew(trees == null ? null : trees.records(), tables.usage().records() == 0),
+                orNew(trees == null ? null : trees.registers(), !hasRegisters),
+                hasRegisters);
+    }
+
+    private TreeUpdater orNew(@Nullable TreeUpdater restored, boolean isTableEmpty) {
+        return restored == null || isTableEmpty
+                ? new TreeUpdater(partitioner, isTableEmpty)
+                : restored;
+    }
+
+    private boolean hasRegisters() {
+        boolean[] isFound = {false};
+        try (ReadView view = tables.writerView().open()) {
+            view.walk(
+                    ShardTable.REGISTERS,
+                    new byte[1],
+                    (key, _) -> {
+                        isFound[0] = key.remaining() > Short.BYTES; // not a partition's row
+                        return !isFound[0];
+                    });
+        }
+        return isFound[0];
     }
 
     void recoverAfterShutdown(ShardState storedState) {
-        SortedMap<byte[], ByteBuffer> rows = tables.readTrees();
-        trees = load(rows, commit -> commit == storedState.commitNumber());
-        long _ =
-                restoreChanges(
-                        trees,
-                        rows,
-                        new CommitMarker(storedState.runId(), storedState.commitNumber()));
+        CommitMarker marker = new CommitMarker(storedState.runId(), storedState.commitNumber());
+        trees = load(tables.readTrees(), marker, commit -> commit == marker.commit()).trees();
     }
 
     /** To be called before any entry of the log is replayed into the tables. */
@@ -66,24 +97,37 @@ final class TreeRecovery {
         SortedMap<byte[], ByteBuffer> rows = tables.readTrees();
         CommitMarker marker = CommitMarker.decode(rows.get(TreeCheckpoint.MARKER_KEY));
         if (marker == null || marker.runId() != storedState.runId() || tail.hasGap()) {
-
             return;
         }
-        TreeUpdater loaded = load(rows, commit -> commit <= marker.commit());
-        long savedCommit = restoreChanges(loaded, rows, marker);
-        if (savedCommit < Math.max(storedState.commitNumber(), tables.readPartialFlushCommit())) {
+        Saved saved = load(rows, marker, commit -> commit <= marker.commit());
+        if (saved.commit()
+                < Math.max(storedState.commitNumber(), tables.readPartialFlushCommit())) {
             return;
         }
         ShardState lastState;
         try {
-            lastState = applyLogEntries(loaded, savedCommit, storedState, tail);
+            lastState = applyLogEntries(saved, storedState, tail);
         } catch (MalformedException _) {
             return; // CommitLogReplay reports the corruption
         }
-        if (lastState.commitNumber() > savedCommit) {
-            save(TreeCheckpoint.full(loaded, partitioner, lastState));
+        if (lastState.commitNumber() > saved.commit()) {
+            save(TreeCheckpoint.full(saved.trees(), partitioner, lastState, digester));
         }
-        trees = lastState.commitNumber() >= savedCommit ? loaded : null;
+        trees = lastState.commitNumber() >= saved.commit() ? saved.trees() : null;
+    }
+
+    private record Saved(Trees trees, long commit) {}
+
+    private Saved load(
+            SortedMap<byte[], ByteBuffer> rows, CommitMarker marker, LongPredicate isCurrent) {
+        TreeUpdater records = load(rows, isCurrent);
+        long commit = restoreChanges(records, rows, marker);
+        SortedMap<byte[], ByteBuffer> registerRows = TreeCheckpoint.registerRows(rows, digester);
+        TreeUpdater registers = load(registerRows, isCurrent);
+        if (restoreChanges(registers, registerRows, marker) != commit) {
+            registers = new TreeUpdater(partitioner, false);
+        }
+        return new Saved(new Trees(records, registers, !registerRows.isEmpty()), commit);
     }
 
     /** Discards the trees, because the replay found that the log is incomplete. */
@@ -118,7 +162,7 @@ final class TreeRecovery {
             TreeUpdater loaded, SortedMap<byte[], ByteBuffer> rows, CommitMarker base) {
         long commit = base.commit();
         try {
-            TreeCheckpoint next = TreeCheckpoint.readChanges(rows, 0);
+            TreeCheckpoint.SavedChanges next = TreeCheckpoint.readChanges(rows, 0);
             // The base differs if an older release has saved the trees since.
             while (next != null && next.base().equals(base) && loaded.restore(next.changes())) {
                 commit = next.commit();
@@ -131,14 +175,13 @@ final class TreeRecovery {
     }
 
     /** Applies the entries after the checkpoint, and returns the state after the last entry. */
-    private ShardState applyLogEntries(
-            TreeUpdater treeUpdater, long checkpointCommit, ShardState storedState, LogTail tail)
+    private ShardState applyLogEntries(Saved saved, ShardState storedState, LogTail tail)
             throws IOException, MalformedException {
         ShardState lastState = storedState;
         try (ReadView view = tables.writerView().open()) {
-            LoggedRecords records = new LoggedRecords(treeUpdater, view);
+            LoggedRecords records = new LoggedRecords(saved.trees(), view);
             for (long number : tail.entryNumbers()) {
-                if (number > checkpointCommit && !records.isAfterCheckpoint) {
+                if (number > saved.commit() && !records.isAfterCheckpoint) {
                     records.digestPatchedMaps();
                     records.isAfterCheckpoint = true;
                 }
@@ -149,13 +192,12 @@ final class TreeRecovery {
         return lastState;
     }
 
-    /**
-     * Follows the records through the log, and updates the trees once it is past the checkpoint.
-     */
+    /** Follows the rows through the log, and updates the trees once it is past the checkpoint. */
     private final class LoggedRecords {
-        private final TreeUpdater treeUpdater;
+        private final Trees restored;
         private final ReadView view;
         private final Map<Key, RecordSummary> latestByKey = new HashMap<>();
+        private final Map<Key, RecordSummary> latestRegisters = new HashMap<>();
         private final Map<Key, Siblings> patchBases = new HashMap<>();
 
         /** A digest costs more than a patch, so only a map's last version is digested. */
@@ -163,8 +205,8 @@ final class TreeRecovery {
 
         private boolean isAfterCheckpoint;
 
-        LoggedRecords(TreeUpdater treeUpdater, ReadView view) {
-            this.treeUpdater = treeUpdater;
+        LoggedRecords(Trees restored, ReadView view) {
+            this.restored = restored;
             this.view = view;
         }
 
@@ -178,6 +220,9 @@ final class TreeRecovery {
                             (table, key, value) -> {
                                 if (table == ShardTable.RECORDS) {
                                     rows.add(new SimpleEntry<>(key, value));
+                                } else if (table == ShardTable.REGISTERS
+                                        && key.length > Short.BYTES) {
+                                    digestRegister(ReadView.keyOf(key), value);
                                 }
                             });
             for (Map.Entry<byte[], @Nullable ByteBuffer> row : rows) {
@@ -194,6 +239,27 @@ final class TreeRecovery {
                 digest(key, record);
             }
             return state;
+        }
+
+        private void digestRegister(Key key, @Nullable ByteBuffer value) {
+            RecordSummary after = summaryOf(key, RegisterRowReader.decode(view, value));
+            RecordSummary before = latestRegisters.put(key, after);
+            if (isAfterCheckpoint) {
+                if (before == null) {
+                    before = summaryOf(key, RegisterRowReader.get(view, partitioner.of(key), key));
+                }
+                restored.registers()
+                        .replaceContribution(
+                                key,
+                                before.contribution(),
+                                before.isCorrupt(),
+                                after.contribution());
+            }
+        }
+
+        private RecordSummary summaryOf(Key key, RegisterRow row) {
+            return new RecordSummary(
+                    digester.contributionOf(key, row), row instanceof RegisterRow.Corrupt);
         }
 
         private void applyPatch(byte[] recordKey, ByteBuffer patch) throws MalformedException {
@@ -221,8 +287,12 @@ final class TreeRecovery {
                             RecordSummary.of(
                                     key, view.record(KeyCodec.recordKey(partitioner.of(key), key)));
                 }
-                treeUpdater.replaceContribution(
-                        key, before.contribution(), before.isCorrupt(), after.contribution());
+                restored.records()
+                        .replaceContribution(
+                                key,
+                                before.contribution(),
+                                before.isCorrupt(),
+                                after.contribution());
             }
         }
     }

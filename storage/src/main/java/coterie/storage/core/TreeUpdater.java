@@ -8,6 +8,7 @@ import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
+import coterie.storage.core.DigestedTable.DigestedRow;
 import coterie.storage.merkle.CollectionSegments;
 import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.MerkleForest;
@@ -26,8 +27,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a shard's Merkle trees consistent with its stored records. It is called after each commit
- * with every record that changed. Hints are not in any tree.
+ * Keeps Merkle trees consistent with a shard's records, or with its registers. It is called after
+ * each commit with every row that changed. Hints are not in any tree.
  *
  * <p>Not thread-safe.
  */
@@ -85,7 +86,10 @@ public final class TreeUpdater {
             @Nullable TreeContribution before,
             boolean wasCorrupt,
             @Nullable TreeContribution after) {
-        RecordChange change = new RecordChange(partitioner.of(key), key, before, after, wasCorrupt);
+        apply(new RecordChange(partitioner.of(key), key, before, after, wasCorrupt));
+    }
+
+    void apply(RecordChange change) {
         forest.apply(change);
         segments.apply(change);
     }
@@ -123,8 +127,7 @@ public final class TreeUpdater {
      *
      * @param pageReader reads a page of committed records
      */
-    public Rehash.StepResult rehash(
-            Rehash rehash, Function<Scan, Page<Scan.Entry, Key>> pageReader) {
+    Rehash.StepResult rehash(Rehash rehash, Function<Scan, Page<DigestedRow, Key>> pageReader) {
         PartitionId partition = rehash.partition();
         LeafSpan leaves = rehash.leaves().withSplits(shape(partition).splits());
         int first = leaves.first();
@@ -146,7 +149,7 @@ public final class TreeUpdater {
             if (skipSegmentAfter(partition, leafRange.after())) {
                 continue;
             }
-            Page<Scan.Entry, Key> page =
+            Page<DigestedRow, Key> page =
                     pageReader.apply(
                             new Scan(
                                     partition,
@@ -155,11 +158,10 @@ public final class TreeUpdater {
                                     rehash.maxRecords() - workDone,
                                     rehash.maxBytes() - bytes));
             boolean hasSkipped = false;
-            for (Scan.Entry entry : page.entries()) {
+            for (DigestedRow entry : page.entries()) {
                 Key key = entry.key();
-                forest.addScannedRecord(
-                        partition, leafRange, key, contributionOf(key, entry.lookup()));
-                bytes += OVERHEAD_BYTES + entry.lookup().siblings().sizeBytes();
+                forest.addScannedRecord(partition, leafRange, key, entry.contribution());
+                bytes += OVERHEAD_BYTES + entry.bytes();
                 hasSkipped = skipSegmentAfter(partition, key);
                 if (hasSkipped) {
                     break;

@@ -8,6 +8,7 @@ import coterie.storage.PendingRepairChange;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterUpdateListener;
 import coterie.storage.ScrubScan;
+import coterie.storage.ShardTable;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.SegmentQuery;
@@ -154,11 +155,14 @@ public final class UpdateQueue {
         Consumer<?> listener();
 
         /** A request for one tree node. */
-        record QueryTask(TreeQuery query, Consumer<@Nullable TreeView> listener)
+        record QueryTask(ShardTable table, TreeQuery query, Consumer<@Nullable TreeView> listener)
                 implements TreeTask {}
 
         /** A request for digests within collections. */
-        record SegmentTask(SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener)
+        record SegmentTask(
+                ShardTable table,
+                SegmentQuery query,
+                Consumer<SegmentQuery.@Nullable Result> listener)
                 implements TreeTask {}
 
         /** A request to compare the records that a step of the scrub has checked with the trees. */
@@ -169,7 +173,8 @@ public final class UpdateQueue {
                 implements TreeTask {}
 
         /** A request for one step of recomputing leaves. */
-        record RehashTask(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener)
+        record RehashTask(
+                ShardTable table, Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener)
                 implements TreeTask {}
     }
 

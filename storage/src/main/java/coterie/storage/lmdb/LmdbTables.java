@@ -75,7 +75,7 @@ final class LmdbTables implements SortedTables {
     private volatile @Nullable RuntimeException failure;
 
     private long freeListDueNanos = System.nanoTime();
-    private volatile TableUsage lastUsage = new TableUsage(0, 0, 0, 0);
+    private volatile TableUsage lastUsage = new TableUsage(0, 0, 0, 0, 0);
     private @Nullable Observer observer;
     private boolean isClosed;
     private int activeBackups;

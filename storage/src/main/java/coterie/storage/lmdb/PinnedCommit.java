@@ -135,6 +135,7 @@ final class PinnedCommit {
         }
         return new TableUsage(
                 rows(ShardTable.RECORDS),
+                rows(ShardTable.REGISTERS),
                 rows(ShardTable.TOMBSTONES),
                 usedPages * pages.pageBytes(),
                 pages.endBytes());

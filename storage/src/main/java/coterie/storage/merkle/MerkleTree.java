@@ -1,5 +1,6 @@
 package coterie.storage.merkle;
 
+import java.util.Arrays;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class MerkleTree {
 
     private static final int GROUP_SIZE = 16;
+    private static final long[] EMPTY_GROUP = new long[2 * GROUP_SIZE];
 
     private final TreeShape shape;
 
@@ -41,6 +43,9 @@ final class MerkleTree {
             int offset = 2 * (index % GROUP_SIZE);
             group[offset] += digest.high();
             group[offset + 1] += digest.low();
+            if (group[offset] == 0 && Arrays.equals(group, EMPTY_GROUP)) {
+                levels[level][index / GROUP_SIZE] = null;
+            }
         }
     }
 

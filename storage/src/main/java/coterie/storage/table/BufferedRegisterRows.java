@@ -9,6 +9,7 @@ import coterie.storage.ShardTable;
 import coterie.storage.Stamp;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RegisterRowCodec;
+import coterie.storage.merkle.RegisterDigester;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,12 @@ public final class BufferedRegisterRows implements RegisterRows {
     private final Rows rows;
     private final Supplier<RowChanges> changes;
     private final Function<Key, @Nullable ChangeIndex> changeIndexForKey;
+    private final RegisterDigester digester;
+
+    /** An update reads a row before it changes it, so the trees need no second read. */
+    private @Nullable Key lastKey;
+
+    private RegisterRow lastRow = RegisterRow.Missing.MISSING;
 
     /**
      * @param rows the current rows, including all earlier changes
@@ -37,7 +44,9 @@ public final class BufferedRegisterRows implements RegisterRows {
             PartitionId partition,
             Rows rows,
             Supplier<RowChanges> changes,
-            Function<Key, @Nullable ChangeIndex> changeIndexForKey) {
+            Function<Key, @Nullable ChangeIndex> changeIndexForKey,
+            RegisterDigester digester) {
+        this.digester = digester;
         this.changeIndexForKey = changeIndexForKey;
         this.partitioner = partitioner;
         this.partition = partition;
@@ -62,7 +71,11 @@ public final class BufferedRegisterRows implements RegisterRows {
     @Override
     public RegisterRow get(Key key) {
         requireInPartition(key);
-        return RegisterRowReader.get(rows, partition, key);
+        if (!key.equals(lastKey)) {
+            lastRow = RegisterRowReader.get(rows, partition, key);
+            lastKey = key;
+        }
+        return lastRow;
     }
 
     @Override
@@ -73,7 +86,7 @@ public final class BufferedRegisterRows implements RegisterRows {
 
     @Override
     public void replace(Key key, byte[] content) {
-        requireInPartition(key);
+        recordTreeChange(key, new RegisterRow.Present(content));
         changes.get()
                 .put(
                         ShardTable.REGISTERS,
@@ -83,10 +96,9 @@ public final class BufferedRegisterRows implements RegisterRows {
 
     @Override
     public void remove(Key key) {
-        requireInPartition(key);
-        byte[] rowKey = KeyCodec.recordKey(partition, key);
-        if (rows.get(ShardTable.REGISTERS, rowKey) != null) {
-            changes.get().remove(ShardTable.REGISTERS, rowKey);
+        if (!(get(key) instanceof RegisterRow.Missing)) {
+            recordTreeChange(key, RegisterRow.Missing.MISSING);
+            changes.get().remove(ShardTable.REGISTERS, KeyCodec.recordKey(partition, key));
             updateListing(key, false);
             ChangeIndex index = changeIndexForKey.apply(key);
             if (index != null) {
@@ -110,6 +122,12 @@ public final class BufferedRegisterRows implements RegisterRows {
             ExpiryRows.move(
                     changes.get(), true, KeyCodec.recordKey(partition, key), fromMillis, toMillis);
         }
+    }
+
+    private void recordTreeChange(Key key, RegisterRow after) {
+        RegisterRow before = get(key);
+        changes.get().addRegisterChange(digester.changeOf(partition, key, before, after));
+        lastRow = after;
     }
 
     private void updateListing(Key key, boolean listed) {

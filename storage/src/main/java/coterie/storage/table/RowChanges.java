@@ -2,6 +2,7 @@ package coterie.storage.table;
 
 import coterie.ring.NodeId;
 import coterie.storage.ShardTable;
+import coterie.storage.merkle.RecordChange;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -28,6 +29,7 @@ public final class RowChanges {
     private final Map<ShardTable, NavigableMap<byte[], Row>> rows = new EnumMap<>(ShardTable.class);
     private final NavigableMap<NodeId, HintDelta> hintDeltas = new TreeMap<>();
     private final List<Runnable> durabilityCallbacks = new ArrayList<>();
+    private final List<RecordChange> registerChanges = new ArrayList<>();
     private volatile SortedSet<NodeId> hintTargets = Collections.emptySortedSet();
     private @Nullable Boolean mayHaveLostData;
     private long bytes;
@@ -110,6 +112,15 @@ public final class RowChanges {
      */
     public boolean mayHaveLostData(boolean currentValue) {
         return mayHaveLostData == null ? currentValue : mayHaveLostData;
+    }
+
+    void addRegisterChange(RecordChange change) {
+        registerChanges.add(change);
+    }
+
+    /** What the registers' Merkle trees must apply, in order, once these changes are durable. */
+    public List<RecordChange> registerChanges() {
+        return registerChanges;
     }
 
     void whenDurable(Runnable task) {

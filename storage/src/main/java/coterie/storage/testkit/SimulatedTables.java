@@ -156,6 +156,7 @@ final class SimulatedTables implements SortedTables {
     public TableUsage usage() {
         return new TableUsage(
                 disk.table(ShardTable.RECORDS).size(),
+                disk.table(ShardTable.REGISTERS).size(),
                 disk.table(ShardTable.TOMBSTONES).size(),
                 disk.usedBytes(),
                 disk.endBytes());

@@ -11,6 +11,7 @@ import coterie.storage.PendingRepairChange;
 import coterie.storage.ShardTable;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Segment;
+import coterie.storage.merkle.RegisterDigester;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import coterie.storage.testkit.SimulatedLog;
@@ -137,9 +138,10 @@ class CommitLogReplayTest {
                         EngineHarness.PARTITIONER,
                         memtableBytes,
                         new KeyedHash(1),
+                        RegisterDigester.OF_CONTENT,
                         log);
         ShardState state = replay.recover();
-        trees = replay.trees();
+        trees = replay.trees().records();
         return state;
     }
 

@@ -23,6 +23,7 @@ import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Segment;
+import coterie.storage.merkle.RegisterDigester;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
@@ -385,6 +386,7 @@ class FlusherTest {
                         EngineHarness.PARTITIONER,
                         1 << 20,
                         new KeyedHash(1),
+                        RegisterDigester.OF_CONTENT,
                         log)
                 .recover();
     }

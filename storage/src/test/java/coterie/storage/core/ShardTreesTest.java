@@ -211,7 +211,9 @@ final class ShardTreesTest {
     @Test
     void treeRequestsBeyondTheQueueLimitAreRejected() {
         UpdateQueue queue = new UpdateQueue(SETTINGS.queue(), () -> {});
-        TreeTask request = new TreeTask.QueryTask(TreeQuery.root(PARTITION, 1), view -> {});
+        TreeTask request =
+                new TreeTask.QueryTask(
+                        ShardTable.RECORDS, TreeQuery.root(PARTITION, 1), view -> {});
         for (int i = 0; i < UpdateQueue.MAX_TREE_TASKS; i++) {
             assertThat(queue.offerTreeTask(request)).isEqualTo(OfferResult.ACCEPTED);
         }

@@ -236,6 +236,31 @@ public final class RegisterCodec {
                 decodeState(in));
     }
 
+    /**
+     * The facts about a register that its Merkle trees need.
+     *
+     * @param isTombstone whether it has neither a value nor a fencing token
+     */
+    public record Summary(
+            Ballot ballot, boolean isCorrupt, boolean isTombstone, boolean hasIntent) {}
+
+    /** Reads an encoded register's summary, without the cost of decoding a value. */
+    public static Summary decodeSummary(Input in) throws MalformedException {
+        boolean isCorrupt = (in.u8() & CORRUPT) != 0;
+        long _ = in.varint();
+        Ballot _ = decodeBallot(in);
+        Ballot ballot = decodeBallot(in);
+        int flags = in.u8();
+        if ((flags & HAS_VERSION) != 0) {
+            Version _ = decodeVersion(in);
+        }
+        boolean isTombstone =
+                (flags & VALUE_OMITTED) == 0
+                        && in.u8() == VersionCodec.TOMBSTONE
+                        && decodeFencingToken(in) == null;
+        return new Summary(ballot, isCorrupt, isTombstone, (flags & HAS_INTENT) != 0);
+    }
+
     /** Whether an encoded register has a value. It reads only the fields before the value. */
     public static boolean registerHasValue(Input in) throws MalformedException {
         return !skipToValue(in) || in.u8() != VersionCodec.TOMBSTONE;

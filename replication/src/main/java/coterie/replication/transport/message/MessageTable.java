@@ -79,6 +79,8 @@ final class MessageTable {
                     row(0x22, RegisterRequest.Fetch.class, RegisterRequest.Fetch::decode),
                     row(0x23, ListRegisters.class, ListRegisters::decode),
                     row(0x24, RegisterRequest.Compare.class, RegisterRequest.Compare::decode),
+                    row(0x25, RegisterRequest.TreeNode.class, RegisterRequest.TreeNode::decode),
+                    row(0x26, RegisterRequest.Segments.class, RegisterRequest.Segments::decode),
                     row(0x30, FeedPeerRequest.Changes.class, FeedPeerRequest.Changes::decode),
                     row(0x31, AwaitChanges.class, AwaitChanges::decode),
                     row(0x32, FeedPeerRequest.Stamps.class, FeedPeerRequest.Stamps::decode),
@@ -131,6 +133,7 @@ final class MessageTable {
                     row(0xB2, RegisterReply.Registers.class, RegisterReply.Registers::decode),
                     row(0xB3, RegisterReply.Listed.class, RegisterReply.Listed::decode),
                     row(0xB4, RegisterReply.StaleKeys.class, RegisterReply.StaleKeys::decode),
+                    row(0xB5, RegisterReply.Digests.class, RegisterReply.Digests::decode),
                     row(0xC0, PeerReply.TraceSteps.class, PeerReply.TraceSteps::decode),
                     row(0xD0, PeerReply.ChangePage.class, PeerReply.ChangePage::decode),
                     row(0xD1, PeerReply.StampsReply.class, PeerReply.StampsReply::decode));

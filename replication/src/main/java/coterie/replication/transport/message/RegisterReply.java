@@ -11,6 +11,7 @@ import coterie.ring.Key;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.merkle.VersionDigest;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -207,6 +208,30 @@ public sealed interface RegisterReply extends PeerReply {
                 keys.add(MessageFields.readKey(in));
             }
             return new StaleKeys(id, epoch, keys);
+        }
+    }
+
+    /**
+     * The digests of a tree node's children, of which a leaf has none, or of key ranges.
+     *
+     * @param isTrusted false while the replica rebuilds its trees, or repairs the requester
+     * @param digests null where the replica does not know one
+     */
+    record Digests(long id, Epoch epoch, boolean isTrusted, List<@Nullable VersionDigest> digests)
+            implements RegisterReply {
+
+        @Override
+        public void encode(Output out) {
+            out.u8(isTrusted ? 1 : 0);
+            new RepairReply.SegmentDigests(id, epoch, digests).encode(out);
+        }
+
+        static Digests decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Digests(
+                    id,
+                    epoch,
+                    in.u8() != 0,
+                    RepairReply.SegmentDigests.decode(id, epoch, in).digests());
         }
     }
 }

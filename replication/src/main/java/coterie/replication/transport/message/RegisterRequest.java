@@ -13,6 +13,9 @@ import coterie.ring.Partitioner;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.merkle.SegmentQuery;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -251,6 +254,76 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
                 ballots.put(MessageFields.readKey(in), RegisterCodec.decodeBallot(in));
             }
             return new Compare(id, epoch, partition, ballots);
+        }
+    }
+
+    /**
+     * Requests the digests of the children of a node in the registers' Merkle tree. The reply is
+     * {@link RegisterReply.Digests}.
+     */
+    record TreeNode(long id, Epoch epoch, PartitionId partition, int level, int index)
+            implements RegisterRequest<RegisterReply.Digests> {
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Class<RegisterReply.Digests> replyType() {
+            return RegisterReply.Digests.class;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            out.u8(level);
+            out.u32(index);
+        }
+
+        static TreeNode decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new TreeNode(
+                    id,
+                    epoch,
+                    MessageFields.readPartition(in),
+                    in.u8(),
+                    MessageFields.readNonNegativeInt(in));
+        }
+    }
+
+    /**
+     * Requests the digests of the registers between some keys of a collection. The reply is {@link
+     * RegisterReply.Digests}.
+     */
+    record Segments(long id, Epoch epoch, PartitionId partition, List<Key> boundaries)
+            implements RegisterRequest<RegisterReply.Digests> {
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Class<RegisterReply.Digests> replyType() {
+            return RegisterReply.Digests.class;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            out.u8(boundaries.size());
+            boundaries.forEach(key -> MessageFields.putKey(out, key));
+        }
+
+        static Segments decode(long id, Epoch epoch, Input in) throws MalformedException {
+            PartitionId partition = MessageFields.readPartition(in);
+            int count =
+                    MessageFields.requireAtMost(SegmentQuery.MAX_RANGES + 1, in.u8(), "boundaries");
+            List<Key> boundaries = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                boundaries.add(MessageFields.readKey(in));
+            }
+            return new Segments(id, epoch, partition, boundaries);
         }
     }
 }

@@ -19,9 +19,11 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -184,7 +186,27 @@ final class RegisterExamples {
 
     static Message message(long id, Epoch epoch, SplittableGenerator random) {
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
-        return switch (random.nextInt(10)) {
+        return switch (random.nextInt(13)) {
+            case 10 ->
+                    new RegisterRequest.TreeNode(
+                            id,
+                            epoch,
+                            PartitionId.of(7),
+                            random.nextInt(10),
+                            random.nextInt(1 << 24));
+            case 11 ->
+                    new RegisterRequest.Segments(
+                            id,
+                            epoch,
+                            PartitionId.of(7),
+                            List.of(KEYS.generate(random), KEYS.generate(random)));
+            case 12 ->
+                    new RegisterReply.Digests(
+                            id,
+                            epoch,
+                            random.nextBoolean(),
+                            Arrays.asList(
+                                    null, new VersionDigest(random.nextLong(), random.nextLong())));
             case 8 ->
                     new RegisterRequest.Compare(
                             id,

@@ -23,7 +23,9 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.Content;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -169,6 +171,27 @@ class RegisterLayoutTest {
         assertLayout(
                 new RegisterReply.StaleKeys(0x102, EPOCH, List.of(KEY)),
                 "b4" + HEADER + "01" + KEY_BYTES);
+    }
+
+    @Test
+    void encodesDigestQueries() {
+        assertLayout(
+                new RegisterRequest.TreeNode(0x102, EPOCH, new PartitionId(63), 2, 17),
+                "25" + HEADER + "003f" + "02" + "00000011");
+        assertLayout(
+                new RegisterRequest.Segments(0x102, EPOCH, new PartitionId(63), List.of(KEY)),
+                "26" + HEADER + "003f" + "01" + KEY_BYTES);
+        assertLayout(
+                new RegisterReply.Digests(
+                        0x102, EPOCH, true, Arrays.asList(null, new VersionDigest(1, 2))),
+                "b5"
+                        + HEADER
+                        + "01"
+                        + "02"
+                        + "00"
+                        + "01"
+                        + "0000000000000001"
+                        + "0000000000000002");
     }
 
     @Test

@@ -1,8 +1,7 @@
-package coterie.replication.repair;
+package coterie.replication.shard;
 
-import coterie.replication.shard.Event;
-import coterie.replication.shard.ShardContext;
 import coterie.ring.PartitionId;
+import coterie.storage.ShardTable;
 import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeShape;
@@ -12,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Recomputes leaves of this shard's Merkle trees from the stored records: whole partitions after a
+ * Recomputes leaves of one table's Merkle trees from the stored rows: whole partitions after a
  * start without a checkpoint or to split their leaves, and single leaves that do not match their
  * records.
  *
@@ -23,32 +22,34 @@ import java.util.Map;
 public final class TreeRebuilder {
 
     /** The delay before a step is retried if the storage engine was overloaded. */
-    static final long RETRY_NANOS = 1_000_000_000L;
+    public static final long RETRY_NANOS = 1_000_000_000L;
 
     private final ShardContext shard;
+    private final ShardTable table;
     private final TreeShape shape;
     private final Map<PartitionId, List<Runnable>> callbacksByQueuedPartition =
             new LinkedHashMap<>();
     private boolean running;
 
-    public TreeRebuilder(ShardContext shard) {
+    public TreeRebuilder(ShardContext shard, ShardTable table) {
+        this.table = table;
         this.shard = shard;
         this.shape = new TreeShape(shard.rings().readRing().partitioner());
     }
 
     /** The base shape of all trees of the cluster. */
-    TreeShape shape() {
+    public TreeShape shape() {
         return shape;
     }
 
     /** Queues a rebuild of the partition's untrusted leaves. */
-    void rebuildPartition(PartitionId partition, Runnable onDone) {
+    public void rebuildPartition(PartitionId partition, Runnable onDone) {
         callbacksByQueuedPartition.computeIfAbsent(partition, _ -> new ArrayList<>()).add(onDone);
         startIfIdle();
     }
 
     /** Queues a rebuild without a callback. Repeated calls queue the partition only once. */
-    void rebuildPartition(PartitionId partition) {
+    public void rebuildPartition(PartitionId partition) {
         callbacksByQueuedPartition.computeIfAbsent(partition, _ -> new ArrayList<>());
         startIfIdle();
     }
@@ -86,7 +87,7 @@ public final class TreeRebuilder {
      *
      * @throws IllegalArgumentException if the leaves do not exist
      */
-    void rehashLeaves(PartitionId partition, LeafSpan leaves, Runnable onDone) {
+    public void rehashLeaves(PartitionId partition, LeafSpan leaves, Runnable onDone) {
         shard.recordEvent(Event.LEAVES_REHASHED);
         startPass(partition, leaves, true, onDone);
     }
@@ -111,6 +112,7 @@ public final class TreeRebuilder {
         void step(boolean fromScratch) {
             shard.engine()
                     .rehash(
+                            table,
                             new Rehash(
                                     partition,
                                     leaves,

@@ -1,0 +1,68 @@
+package coterie.storage.core;
+
+import coterie.ring.Key;
+import coterie.storage.Page;
+import coterie.storage.RegisterRowScan;
+import coterie.storage.Scan;
+import coterie.storage.ShardTable;
+import coterie.storage.merkle.RegisterDigester;
+import coterie.storage.merkle.TreeContribution;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A table that has Merkle trees, and how its rows are digested.
+ *
+ * @param listing the index of the table's keys
+ */
+record DigestedTable(
+        ShardTable rows,
+        ShardTable listing,
+        BiFunction<PageReader, Scan, Page<DigestedRow, Key>> reader) {
+
+    /**
+     * @param contribution null if the row is corrupt
+     * @param bytes the size of its values
+     */
+    record DigestedRow(Key key, @Nullable TreeContribution contribution, long bytes) {}
+
+    static final DigestedTable RECORDS =
+            new DigestedTable(
+                    ShardTable.RECORDS,
+                    ShardTable.LISTING,
+                    (reader, scan) ->
+                            map(
+                                    reader.records(scan),
+                                    entry ->
+                                            new DigestedRow(
+                                                    entry.key(),
+                                                    TreeUpdater.contributionOf(
+                                                            entry.key(), entry.lookup()),
+                                                    entry.lookup().siblings().sizeBytes())));
+
+    static DigestedTable registers(RegisterDigester digester) {
+        return new DigestedTable(
+                ShardTable.REGISTERS,
+                ShardTable.REGISTER_LISTING,
+                (reader, scan) ->
+                        map(
+                                reader.registerRows(
+                                        new RegisterRowScan(
+                                                scan.partition(),
+                                                scan.range(),
+                                                scan.after(),
+                                                scan.maxRecords(),
+                                                scan.maxBytes())),
+                                entry ->
+                                        new DigestedRow(
+                                                entry.key(),
+                                                digester.contributionOf(entry.key(), entry.row()),
+                                                entry.row().sizeBytes())));
+    }
+
+    private static <E> Page<DigestedRow, Key> map(
+            Page<E, Key> page, Function<E, DigestedRow> digest) {
+        return new Page<>(page.entries().stream().map(digest).toList(), page.resumeAfter());
+    }
+}
