@@ -488,11 +488,15 @@ final class Machine {
      * check.
      */
     boolean isRecovering() {
+        return awaitsRollbackCheck() || (wipedOrRestoredAtNanos >= 0 && disks.needRecovery());
+    }
+
+    boolean awaitsRollbackCheck() {
         isRollbackCheckPending =
                 isRollbackCheckPending
                         && !retired
                         && storedRunHistory().fileIdentity() != fileIdentity;
-        return isRollbackCheckPending || (wipedOrRestoredAtNanos >= 0 && disks.needRecovery());
+        return isRollbackCheckPending;
     }
 
     Disks disks() {

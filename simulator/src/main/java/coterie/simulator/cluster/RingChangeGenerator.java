@@ -198,9 +198,15 @@ final class RingChangeGenerator {
      */
     private @Nullable PlannedChange planDeadRemoval(Membership membership, RingChange change) {
         List<Machine> victims = change.departingMembers().stream().map(cluster::machine).toList();
+        // A machine that was rolled back gives up its votes once it finds out.
+        List<Machine> withoutVotes =
+                cluster.machines().stream()
+                        .filter(machine ->
+                                victims.contains(machine) || machine.awaitsRollbackCheck())
+                        .toList();
         if (!cluster.metadataChecker().isBootstrapped()
                 || !wouldBeAccepted(membership, change)
-                || !cluster.hasMajorityWithout(victims)
+                || !cluster.hasMajorityWithout(withoutVotes)
                 || !victims.stream()
                         .allMatch(victim ->
                                 wipes.isLossTolerable(victim, allDisks(victim), victims))) {

@@ -309,6 +309,7 @@ final class PlainClient {
             oracle.checkAvailable(
                     key,
                     response.request(),
+                    true,
                     setting ->
                             kind == Kind.TOUCH || kind == Kind.REMOVE
                                     ? Math.max(setting.r(), setting.w())
@@ -396,7 +397,7 @@ final class PlainClient {
     private void read(SimulatedProcess process, Key key) {
         Response response =
                 get(process, key, null, random.nextInt(3) == 0 ? Quorum.Kind.STRICT : null);
-        oracle.checkAvailable(key, response.request(), Setting::r, response.outcome());
+        oracle.checkAvailable(key, response.request(), false, Setting::r, response.outcome());
         if (response.outcome() instanceof ReadOutcome.Read read) {
             checkRead(key, response.request(), read);
         }

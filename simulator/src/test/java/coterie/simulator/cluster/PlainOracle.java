@@ -12,6 +12,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
+import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
@@ -473,7 +474,11 @@ final class PlainOracle {
 
     /** Checks the outcome of a request that needs this many of the key's replicas. */
     void checkAvailable(
-            Key key, PlainRequest request, ToIntFunction<Setting> needed, Object outcome) {
+            Key key,
+            PlainRequest request,
+            boolean isWrite,
+            ToIntFunction<Setting> needed,
+            Object outcome) {
         if (cluster.scenario().networkFaults().stragglerRate() > 0
                 || !cluster.nodesIncludingRetired().stream()
                         .allMatch(node -> timeline.isCalm(node, request.startNanos()))) {
@@ -491,7 +496,8 @@ final class PlainOracle {
                         .toList();
         if (healthy.contains(request.node())
                 && request.states().stream()
-                        .allMatch(state -> hasQuorum(key, request, state, needed, healthy))) {
+                        .allMatch(state ->
+                                hasQuorum(key, request, isWrite, state, needed, healthy))) {
             checkCounts.merge(Check.AVAILABLE, 1, Integer::sum);
             boolean isNeedlesslyPartial =
                     outcome instanceof WriteOutcome.Written written
@@ -510,6 +516,7 @@ final class PlainOracle {
     private boolean hasQuorum(
             Key key,
             PlainRequest request,
+            boolean isWrite,
             ClusterMetadata state,
             ToIntFunction<Setting> needed,
             List<NodeId> healthy) {
@@ -526,7 +533,15 @@ final class PlainOracle {
         for (Ring ring : PlainTimeline.rings(state)) {
             List<NodeId> candidates =
                     new ArrayList<>(PlainTimeline.primaries(ring, key, bucket.n()));
-            if (hasFallbacks) {
+            // Without a primary, the receiving node coordinates, and has to keep a hint.
+            boolean hasCoordinator =
+                    candidates.stream().anyMatch(healthy::contains)
+                            || PlainTimeline.rings(state).stream()
+                                    .allMatch(active ->
+                                            active.member(request.node())
+                                                    .filter(Member::canOwnPartitions)
+                                                    .isPresent());
+            if (hasFallbacks && (hasCoordinator || !isWrite)) {
                 candidates.addAll(fallbacks(ring, key, state));
             }
             boolean mayLackEarlierQuorum =
