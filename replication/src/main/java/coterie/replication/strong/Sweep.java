@@ -68,7 +68,10 @@ final class Sweep {
         /** The peer may still lack an examined register. */
         void onUnconfirmedPeer(NodeId peer);
 
-        void onTrackedKeysCompared(NodeId peer);
+        /** The next sweep has to compare the key again. */
+        void onMissedKey(Key key);
+
+        void onMissedKeysCompared(NodeId peer);
 
         /**
          * The Merkle trees cannot be compared now, so a later sweep has to compare with the peer.
@@ -128,19 +131,20 @@ final class Sweep {
      */
     void start(SweepScope scope, boolean usesTrees) {
         Runnable finish = () -> listener.onFinished(result());
-        Runnable confirmAndFinish = () -> confirmPeers(finish);
-        if (scope.extent() == Extent.TRACKED) {
-            reader.readTracked(
-                    scope,
-                    this::examine,
-                    usesTrees ? () -> compareTrees(finish) : confirmAndFinish);
-        } else if (usesTrees && scope.extent() == Extent.UNSETTLED) {
-            reader.readTracked(
-                    scope,
-                    (entries, tasks) -> compare(entries, peers(), tasks),
-                    () -> compareTrees(() -> examineUnsettled(scope, finish)));
+        if (usesTrees && scope.extent() != Extent.ALL) {
+            Runnable afterMissedKeys = () -> compareTrees(() -> maintain(scope, finish));
+            if (scope.hasMissedKeys()) {
+                reader.readTracked(
+                        scope,
+                        (entries, tasks) -> compare(entries, peers(), tasks),
+                        afterMissedKeys);
+            } else {
+                afterMissedKeys.run();
+            }
+        } else if (scope.extent() == Extent.TRACKED) {
+            reader.readTracked(scope, this::examine, () -> confirmPeers(finish));
         } else {
-            reader.readAll(this::examine, confirmAndFinish);
+            reader.readAll(this::examine, () -> confirmPeers(finish));
         }
     }
 
@@ -150,13 +154,13 @@ final class Sweep {
                 .toList();
     }
 
-    /** Follows the tracked keys, because a difference costs a whole leaf here. */
+    /** Follows the missed keys, because a difference costs a whole leaf here. */
     private void compareTrees(Runnable next) {
         isCoveredByTrees = true;
         TaskGroup comparisons = new TaskGroup(() -> confirmPeers(next));
         for (NodeId peer : peers()) {
             if (!unconfirmedPeers.contains(peer)) {
-                listener.onTrackedKeysCompared(peer);
+                listener.onMissedKeysCompared(peer);
                 compareTrees(peer, comparisons.add());
             }
         }
@@ -186,14 +190,22 @@ final class Sweep {
     }
 
     /** Comes last, so that no peer's confirmation waits for it. */
-    private void examineUnsettled(SweepScope scope, Runnable onDone) {
+    private void maintain(SweepScope scope, Runnable onDone) {
+        if (scope.extent() == Extent.TRACKED) {
+            reader.readTracked(scope, this::examine, onDone);
+            return;
+        }
         reader.readFound(
                 null,
                 () -> true,
                 this::examine,
                 outcome -> {
                     if (outcome == RegisterSearch.Outcome.COMPLETE) {
-                        onDone.run();
+                        // A tree still has the digest that a register had before it became corrupt.
+                        reader.readTracked(
+                                scope,
+                                (entries, tasks) -> compare(entries, List.of(), tasks),
+                                onDone);
                     } else {
                         listener.onNotSearched();
                         reader.readTracked(scope, this::examine, onDone);
@@ -378,7 +390,7 @@ final class Sweep {
 
     private void compareAgain(Key key) {
         if (!isCoveredByTrees) {
-            listener.onUnfinishedKey(key);
+            listener.onMissedKey(key);
         }
     }
 

@@ -150,7 +150,7 @@ final class SweepScheduler {
                 staleReplicas.setCatchingUp(
                         partition,
                         member,
-                        isRunning(partition) || scope(partition).hasTrackedKeys());
+                        isRunning(partition) || scope(partition).hasMissedKeys());
             }
         }
         staleReplicas.resetBackoff();
@@ -163,9 +163,11 @@ final class SweepScheduler {
 
     /** While a peer misses votes, knowing their keys saves comparing a whole leaf for each. */
     void onRegisterChanged(PartitionId partition, Key key, boolean isSettled) {
-        if (isSettled && usesTrees() && !staleReplicas.mayMissVotes(partition)) {
-            var _ = scope(partition);
-        } else {
+        SweepScope scope = scope(partition);
+        if (!usesTrees() || staleReplicas.mayMissVotes(partition)) {
+            scope.setHasMissedKeys();
+            markDirty(partition, key);
+        } else if (!isSettled) {
             markDirty(partition, key);
         }
     }
@@ -317,7 +319,13 @@ final class SweepScheduler {
         }
 
         @Override
-        public void onTrackedKeysCompared(NodeId peer) {
+        public void onMissedKey(Key key) {
+            scope(partition).setHasMissedKeys();
+            onUnfinishedKey(key);
+        }
+
+        @Override
+        public void onMissedKeysCompared(NodeId peer) {
             staleReplicas.setCatchingUp(partition, peer, false);
         }
 

@@ -39,6 +39,7 @@ final class SweepScope {
     private Extent extent = Extent.TRACKED;
     private int size;
     private boolean hasEntireCollection;
+    private boolean hasMissedKeys;
 
     /**
      * @param maxHashes the approximate number of hashes above which they are no longer tracked
@@ -124,8 +125,13 @@ final class SweepScope {
                 .toList();
     }
 
-    boolean hasTrackedKeys() {
-        return hashes != null && (size > 0 || !keys.isEmpty());
+    void setHasMissedKeys() {
+        hasMissedKeys = true;
+    }
+
+    /** Whether a peer may have missed votes for some of the tracked keys. */
+    boolean hasMissedKeys() {
+        return hasMissedKeys;
     }
 
     int keyCount() {

@@ -139,6 +139,34 @@ class RegisterSearchTest {
     }
 
     @Test
+    void keysOfFinishedTransactionsAreNotComparedOneByOne() {
+        load(0, 100);
+        for (int number = 0; number < 100; number++) {
+            vote(number, 2, withIntent(RangeCluster.state(1, "v")), NODES);
+            vote(number, 3, RangeCluster.state(2, "new"), NODES);
+        }
+        cluster.advanceMillis(50);
+        cluster.stop("n3");
+        cluster.clearSentMessages();
+        start("n3");
+        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
+
+        assertThat(comparedKeys()).isZero();
+        assertAllHaveTheSameVersions(100);
+    }
+
+    private static RegisterState withIntent(RegisterState state) {
+        Intent intent = new Intent("t", new Version(9, 9), RangeCluster.content("new"));
+        return new RegisterState(
+                state.version(),
+                state.content(),
+                null,
+                state.recentWrites(),
+                Receipts.NONE,
+                intent);
+    }
+
+    @Test
     void restartComparesAllKeysWhileAnOlderReleaseMayBeAMember() {
         cluster = StrongScriptedCluster.bootstrap(NODES.size(), ClusterVersion.V0_7);
         load(0, 500);
@@ -198,19 +226,9 @@ class RegisterSearchTest {
         bucket = name;
         load(0, 5_000);
         RegisterState old = RangeCluster.state(1, "v");
-        Intent intent = new Intent("abandoned", new Version(9, 9), RangeCluster.content("never"));
+
         vote(2_000, 2, RangeCluster.state(2, null), NODES);
-        vote(
-                3_000,
-                2,
-                new RegisterState(
-                        old.version(),
-                        old.content(),
-                        null,
-                        old.recentWrites(),
-                        Receipts.NONE,
-                        intent),
-                NODES);
+        vote(3_000, 2, withIntent(old), NODES);
         restartAll();
         cluster.advanceMillis(TransactionCleanup.ABANDONED_AFTER_MILLIS);
         sweep(cluster, NODES);

@@ -80,6 +80,15 @@ final class TranscriptFormatter {
                     request.request().getClass().getSimpleName() + " " + request.key();
             case RegisterRequest.Compare compare -> "Compare " + compare.ballots();
             case RegisterReply.StaleKeys staleKeys -> "StaleKeys " + staleKeys.keys();
+            case RegisterRequest.TreeNode node ->
+                    "Register tree node "
+                            + node.level()
+                            + "/"
+                            + node.index()
+                            + " of "
+                            + node.partition();
+            case RegisterRequest.Segments segments -> "Register segments " + segments.boundaries();
+            case RegisterReply.Digests digests -> "Digests, " + digests.digests().size();
             case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
             case RegisterReply.Registers page -> "Registers, " + page.registers().size();
             case RegisterRequest.ListRegisters(var keys, _) ->
