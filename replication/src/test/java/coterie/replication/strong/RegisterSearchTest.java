@@ -52,9 +52,9 @@ class RegisterSearchTest {
         long epoch = cluster.membership().epoch().value();
         AcceptorRequest accept =
                 new AcceptorRequest.Accept(
-                        new Ballot(epoch, firstRound + 10 * round, 1),
+                        new Ballot(epoch, firstRound + 10L * round, 1),
                         state,
-                        new Ballot(epoch, firstRound + 10 * round + 1, 1));
+                        new Ballot(epoch, firstRound + 10L * round + 1, 1));
         for (String node : nodes) {
             cluster.node(node)
                     .peerListener()
