@@ -283,7 +283,7 @@ final class SweepScheduler {
                             partition,
                             state,
                             isLossAccepted,
-                            new SweepListener(partition, listener));
+                            new SweepListener(partition, scope, listener));
             waitingTombstones.onSweepStarted(partition);
             staleReplicas.onSweepStarted(partition);
             if (isLossAccepted) {
@@ -301,9 +301,14 @@ final class SweepScheduler {
     private final class SweepListener implements Sweep.Listener {
 
         private final PartitionId partition;
+        private final SweepScope swept;
         private final Consumer<Sweep.@Nullable Result> onResult;
 
-        SweepListener(PartitionId partition, Consumer<Sweep.@Nullable Result> onResult) {
+        SweepListener(
+                PartitionId partition,
+                SweepScope swept,
+                Consumer<Sweep.@Nullable Result> onResult) {
+            this.swept = swept;
             this.partition = partition;
             this.onResult = onResult;
         }
@@ -352,6 +357,11 @@ final class SweepScheduler {
 
         @Override
         public void onFinished(Sweep.Result result) {
+            if (!result.isComplete()) {
+                markDirty(partition);
+                scope(partition).addHashesAndExtentOf(swept);
+                swept.keys().forEach(this::onUnfinishedKey);
+            }
             waitingTombstones.onSweepEnded(partition, result.isComplete());
             onResult.accept(result);
         }
@@ -362,9 +372,6 @@ final class SweepScheduler {
             return;
         }
         nextSweepMillis.merge(partition, result.nextSweepMillis(), Math::min);
-        if (!result.isComplete()) {
-            markDirty(partition);
-        }
         trees.rebuildIfNeeded(partition);
         if (result.unrepairedKeyCount() == 0) {
             failureCounts.remove(partition);

@@ -52,6 +52,12 @@ final class SweepScope {
         extent = wider.compareTo(extent) > 0 ? wider : extent;
     }
 
+    void addHashesAndExtentOf(SweepScope other) {
+        widenTo(other.extent());
+        hasMissedKeys |= other.hasMissedKeys;
+        Arrays.stream(other.hashes()).forEach(this::add);
+    }
+
     Extent extent() {
         return hashes == null && extent == Extent.TRACKED ? Extent.UNSETTLED : extent;
     }

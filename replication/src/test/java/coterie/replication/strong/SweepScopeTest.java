@@ -34,6 +34,19 @@ class SweepScopeTest {
     }
 
     @Test
+    void scopeOfAnInterruptedSweepIsKept() {
+        SweepScope interrupted = new SweepScope(64);
+        interrupted.add(7);
+        interrupted.widenTo(SweepScope.Extent.ALL);
+        scope.add(3);
+
+        scope.addHashesAndExtentOf(interrupted);
+
+        assertThat(scope.hashes()).containsExactly(3, 7);
+        assertThat(scope.extent()).isEqualTo(SweepScope.Extent.ALL);
+    }
+
+    @Test
     void entireCollectionIsSweptOnlyIfManyOfItsKeysChanged() {
         List<Key> keys =
                 Stream.of("c/1", "c/2", "c/3")
