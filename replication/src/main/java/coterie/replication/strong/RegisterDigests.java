@@ -4,9 +4,9 @@ import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.RegisterCodec;
 import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.ring.Key;
+import coterie.storage.RegisterDigester;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
-import coterie.storage.merkle.RegisterDigester;
 import coterie.storage.merkle.TreeContribution;
 import coterie.storage.merkle.VersionDigest;
 

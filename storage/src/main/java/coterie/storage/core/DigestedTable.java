@@ -2,10 +2,10 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.storage.Page;
+import coterie.storage.RegisterDigester;
 import coterie.storage.RegisterRowScan;
 import coterie.storage.Scan;
 import coterie.storage.ShardTable;
-import coterie.storage.merkle.RegisterDigester;
 import coterie.storage.merkle.TreeContribution;
 import java.util.function.BiFunction;
 import java.util.function.Function;

@@ -1,10 +1,10 @@
 package coterie.storage.core;
 
 import coterie.ring.Partitioner;
+import coterie.storage.RegisterDigester;
 import coterie.storage.ScrubScan;
 import coterie.storage.ShardTable;
 import coterie.storage.core.UpdateQueue.TreeTask;
-import coterie.storage.merkle.RegisterDigester;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeView;

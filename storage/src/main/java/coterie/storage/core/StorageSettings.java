@@ -1,8 +1,8 @@
 package coterie.storage.core;
 
 import coterie.storage.Purge;
+import coterie.storage.RegisterDigester;
 import coterie.storage.ShardMap;
-import coterie.storage.merkle.RegisterDigester;
 import java.time.Duration;
 
 /**

@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
+import coterie.storage.RegisterDigester;
 import coterie.storage.ShardTable;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
@@ -11,7 +12,6 @@ import coterie.storage.codec.TreeChangesCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.TreeRecovery.Trees;
-import coterie.storage.merkle.RegisterDigester;
 import coterie.storage.merkle.TreeChanges;
 import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.table.RowKeys;

@@ -1,8 +1,10 @@
-package coterie.storage.merkle;
+package coterie.storage;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.RegisterRow;
+import coterie.storage.merkle.RecordChange;
+import coterie.storage.merkle.TreeContribution;
+import coterie.storage.merkle.VersionDigest;
 import java.util.Arrays;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
