@@ -317,7 +317,7 @@ final class PlainClient {
                     response.outcome());
         }
         if (response.outcome() instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)) {
-            checkRead(key, response.request(), read);
+            oracle.checkRead(key, response.request(), read);
             if (!read.siblings().isAbsent() && read.siblings().values().size() == 1) {
                 throw new Violated(Check.AVAILABLE, key, "was not touched");
             }
@@ -399,7 +399,7 @@ final class PlainClient {
                 get(process, key, null, random.nextInt(3) == 0 ? Quorum.Kind.STRICT : null);
         oracle.checkAvailable(key, response.request(), false, Setting::r, response.outcome());
         if (response.outcome() instanceof ReadOutcome.Read read) {
-            checkRead(key, response.request(), read);
+            oracle.checkRead(key, response.request(), read);
         }
     }
 
@@ -412,14 +412,6 @@ final class PlainClient {
         if (response.outcome() instanceof ReadOutcome.Read read) {
             oracle.checkReadOfAll(key, response.request(), read.siblings());
         }
-    }
-
-    private void checkRead(Key key, PlainRequest request, ReadOutcome.Read read) {
-        oracle.checkRead(
-                key,
-                request,
-                read.siblings(),
-                !read.receipt().replicas().stream().allMatch(Target::isPrimary));
     }
 
     /** Looks at every key in every way, while the losses are reported but not accepted. */
@@ -485,11 +477,7 @@ final class PlainClient {
                             key,
                             "range read",
                             new Response(response.request(), read == null ? "absent" : read));
-                    oracle.checkRead(
-                            key,
-                            response.request(),
-                            read == null ? Siblings.NONE : read.siblings(),
-                            false);
+                    oracle.checkRangeRead(key, response.request(), read == null ? Siblings.NONE : read.siblings());
                 }
             }
         }

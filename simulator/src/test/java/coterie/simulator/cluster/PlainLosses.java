@@ -230,7 +230,18 @@ final class PlainLosses {
 
     /** What {@code status} and {@code scrub} show. */
     Losses reported() {
+        return reportedBy(_ -> true);
+    }
+
+    /** An acceptance begins an epoch. A node reports the range until it has learned of that. */
+    Losses reportedByCurrentNodes() {
+        return reportedBy(
+                process -> process.node().metadata().membership().epoch().equals(timeline.metadata().membership().epoch()));
+    }
+
+    private Losses reportedBy(Predicate<SimulatedProcess> isAsked) {
         return cluster.servingProcesses().stream()
+                .filter(isAsked)
                 .map(process -> process.node().repair().scrubStatus().lost())
                 .reduce(Losses.NONE, Losses::plus);
     }

@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.ring.Target;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.Failure;
@@ -158,8 +159,19 @@ final class PlainOracle {
                         timeline.wallMillis());
     }
 
-    void checkRead(Key key, PlainRequest request, Siblings found, boolean usedFallback) {
-        checkRead(key, request, request.settings(), found, usedFallback);
+    void checkRead(Key key, PlainRequest request, ReadOutcome.Read read) {
+        checkRead(
+                key,
+                request,
+                request.settings(),
+                read.siblings(),
+                !read.receipt().replicas().stream().allMatch(Target::isPrimary),
+                read.isPartial());
+    }
+
+    /** For a page that is not partial. */
+    void checkRangeRead(Key key, PlainRequest request, Siblings found) {
+        checkRead(key, request, request.settings(), found, false, false);
     }
 
     void checkReadOfAll(Key key, PlainRequest request, Siblings found) {
@@ -170,7 +182,7 @@ final class PlainOracle {
                         .map(setting -> new Setting(setting.n(), setting.n(), setting.w()))
                         .toList(),
                 found,
-                false);
+                false, false);
     }
 
     private void checkRead(
@@ -178,17 +190,20 @@ final class PlainOracle {
             PlainRequest request,
             List<Setting> settings,
             Siblings found,
-            boolean usedFallback) {
+            boolean usedFallback, boolean isPartial) {
         checkOneAttempt(key, found);
         boolean isSloppy = request.mayBeSloppy();
         boolean isChanging =
                 request.buckets().anyMatch(bucket -> bucket.quorumChange().isInProgress());
+        // To the read, a delayed message looks like a replica that is out of reach.
+        boolean mayHaveGivenUp =
+                isPartial && cluster.scenario().networkFaults().stragglerRate() > 0;
         Predicate<PlainWrite> maySkip =
                 write ->
                         usedFallback
                                 || request.isOutdated()
                                 || write.hasLostCopy()
-                                || (isChanging && write.mayBeOutOfReach(request));
+                                || (isChanging && (mayHaveGivenUp || write.mayBeOutOfReach(request)));
         Predicate<PlainWrite> overlaps =
                 write ->
                         !request.hasMissedLowerW()
@@ -367,7 +382,7 @@ final class PlainOracle {
                 requireTrueLoss(mayBeLost(key), key, "is reported as lost");
             }
         }
-        for (int partition : reported.partitions()) {
+        for (int partition : losses.reportedByCurrentNodes().partitions()) {
             // A node cannot know that no bucket with the default properties had keys there.
             requireTrueLoss(
                     Stream.of(PlainDraw.BUCKET, PlainDraw.BYSTANDER, "unconfigured")
