@@ -46,11 +46,13 @@ public final class ElectionTimer {
     /**
      * Handles a peer's report that {@code node} is the leader. Any report is accepted if no leader
      * is known. Voters receive the leader's heartbeats, so a voter's report is also accepted if it
-     * names the voter itself, or if this node has had no recent leader contact.
+     * names the voter itself, or if this node has had no recent leader contact. The presumed leader
+     * is believed too, because its own claim may have been outdated.
      */
     void onLeaderReported(NodeId node, NodeId reporter, boolean isReporterVoter, long nowNanos) {
         boolean isLeaderSilent = nowNanos - lastLeaderContactNanos >= settings.pollNanos();
         if (leader(nowNanos) == null
+                || reporter.equals(leader)
                 || (isReporterVoter && (node.equals(reporter) || isLeaderSilent))) {
             leader = node;
             lastLeaderContactNanos = nowNanos;
