@@ -277,7 +277,7 @@ final class PlainOracle {
     }
 
     private void checkNotDestroyed(Key key, Predicate<PlainWrite> overlaps) {
-        if (losses.mustBeReported(key)) {
+        if (losses.mustBeReported(key) && !mayHaveDelayedDelete(key)) {
             Predicate<PlainWrite> seen = overlaps.and(PlainWrite::isBindingUnlessDestroyed);
             require(
                     Check.NO_SILENT_LOSS,
@@ -285,6 +285,12 @@ final class PlainOracle {
                     seen,
                     model(key).checkAbsent(seen, timeline.wallMillis()));
         }
+    }
+
+    /** A delayed message is a surviving older copy. If it is a delete, the key is absent again. */
+    private boolean mayHaveDelayedDelete(Key key) {
+        return writes(key).stream()
+                .anyMatch(write -> write.is(PlainWrite.Kind.DELETE) && losses.wasHitDuringDelivery(key, write));
     }
 
     private boolean mustExist(Key key, Predicate<PlainWrite> seen) {
@@ -311,8 +317,8 @@ final class PlainOracle {
         Siblings found = outcome instanceof ReadOutcome.Read read ? read.siblings() : Siblings.NONE;
         // A delayed message is a surviving copy, and like a stale replica it may lack later writes.
         boolean mayBeOlderCopy =
-                !found.isAbsent()
-                        && writes(key).stream()
+                found.isAbsent() ? mayHaveDelayedDelete(key)
+                        : writes(key).stream()
                                 .anyMatch(write -> losses.wasHitDuringDelivery(key, write));
         Predicate<PlainWrite> seen =
                 mayBeOlderCopy ? PlainWrite::isBinding : PlainWrite::isBindingUnlessDestroyed;
