@@ -45,6 +45,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has held hints for {{ $labels.target }} for 10 minutes. Check that the target is running and has disk space."
           runbook: docs/failures.md#troubleshooting
+      - alert: CoterieStaleReads
+        expr: >-
+          rate(coterie_read_missed_write_age_seconds_count[5m])
+          > ignoring (le) rate(coterie_read_missed_write_age_seconds_bucket{le=~"3(\\.0)?"}[5m])
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} returns reads that miss writes older than 3 s. `coterie staleness` names the buckets, and `coterie status` the replica that is behind."
+          runbook: docs/consistency.md#how-stale-are-my-reads
       - alert: CoterieRequestsFail
         expr: sum without (method) (rate(coterie_http_requests_seconds_count{status="5xx"}[5m])) > 0
         for: 10m

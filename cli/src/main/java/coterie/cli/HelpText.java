@@ -49,7 +49,14 @@ final class HelpText {
                             "export-all",
                             "backup",
                             "restore"),
-                    new Group("Monitor a cluster", "status", "top", "ring", "verify", "advise"),
+                    new Group(
+                            "Monitor a cluster",
+                            "status",
+                            "top",
+                            "ring",
+                            "verify",
+                            "advise",
+                            "staleness"),
                     new Group(
                             "Administer a cluster",
                             "leave",
@@ -67,7 +74,11 @@ final class HelpText {
                             "accept-loss",
                             "trust",
                             "fencing-floor"),
-                    new Group("Measure and simulate", "bench", "simulate", "protocol"),
+                    new Group(
+                            "Measure and simulate (only in a source checkout)",
+                            "bench",
+                            "simulate",
+                            "protocol"),
                     new Group("Get help", "help", "version"));
 
     private record Group(String title, List<String> commands) {

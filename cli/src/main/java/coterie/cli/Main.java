@@ -34,6 +34,7 @@ import coterie.cli.data.UpdateCommand;
 import coterie.cli.data.lock.LockCommand;
 import coterie.cli.monitor.AdviseCommand;
 import coterie.cli.monitor.RingCommand;
+import coterie.cli.monitor.StalenessCommand;
 import coterie.cli.monitor.StatusCommand;
 import coterie.cli.monitor.TopCommand;
 import coterie.cli.monitor.VerifyCommand;
@@ -199,6 +200,7 @@ public final class Main implements Runnable {
                         new TopCommand(),
                         new VerifyCommand(),
                         new AdviseCommand(),
+                        new StalenessCommand(),
                         new RingCommand(),
                         new LeaveCommand(),
                         new RemoveCommand(),

@@ -1,7 +1,10 @@
 package coterie.advice;
 
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Quorum;
+import coterie.replication.quorum.Outage;
+import coterie.replication.quorum.SurvivedFailures;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  *     there are no settings
  * @param warning null unless the cheapest setting tolerates fewer failures than a setting that is
  *     currently in use
+ * @param quorum the kind of quorum for the recommended setting; null without one
+ * @param command applies the recommended setting; null without one
  */
 public record Advice(
         Goal wish,
@@ -27,7 +32,9 @@ public record Advice(
         List<Setting> settings,
         @Nullable Setting recommended,
         @Nullable Setting cheapest,
-        @Nullable String warning) {
+        @Nullable String warning,
+        @Nullable String quorum,
+        @Nullable String command) {
 
     static final int MIN_SAMPLES = 100;
 
@@ -48,10 +55,24 @@ public record Advice(
     public record Goal(int n, long afterMillis, double freshPercent, double readsPercent) {}
 
     /**
+     * The bucket for which advice is requested.
+     *
+     * @param judgesRealReads whether the goal is about the reads that clients really send
+     */
+    public record Bucket(
+            String name,
+            BucketProperties properties,
+            Staleness staleness,
+            boolean judgesRealReads) {}
+
+    /**
      * The prediction for one pair of R and W.
      *
      * @param overlaps whether R + W &gt; N
      * @param check null if too few writes were sampled with this N and W
+     * @param measured the bucket's checked reads with this setting, or null
+     * @param survives null only from a node before 0.8
+     * @param passedOver why the setting is not recommended, or null if it is
      */
     public record Setting(
             int r,
@@ -60,7 +81,28 @@ public record Advice(
             double stalePercent,
             double readP99Millis,
             double writeP99Millis,
-            @Nullable StalenessComparison check) {}
+            @Nullable StalenessComparison check,
+            Staleness.@Nullable Row measured,
+            @Nullable Survives survives,
+            @Nullable String passedOver) {
+
+        Setting passedOverAs(@Nullable String reason) {
+            return new Setting(
+                    r,
+                    w,
+                    overlaps,
+                    stalePercent,
+                    readP99Millis,
+                    writeP99Millis,
+                    check,
+                    measured,
+                    survives,
+                    reason);
+        }
+    }
+
+    /** The failures that a setting survives in this cluster, with each kind of quorum. */
+    public record Survives(SurvivedFailures strict, SurvivedFailures sloppy) {}
 
     /**
      * The predicted and the observed percentage of stale reads immediately after the
@@ -71,38 +113,42 @@ public record Advice(
 
     /** Computes the advice. The result is deterministic for the same samples. */
     public static Advice of(
-            Goal goal, List<WriteSample> allSamples, List<FaultTolerance> settingsInUse) {
+            Goal goal,
+            List<WriteSample> allSamples,
+            Outage healthy,
+            List<FaultTolerance> settingsInUse,
+            @Nullable Bucket bucket) {
         List<WriteSample> samples =
                 allSamples.stream()
                         .filter(sample -> sample.stored().size() > 1 && sample.read().size() > 1)
                         .toList();
-        List<Setting> settings = samples.size() < MIN_SAMPLES ? List.of() : settings(goal, samples);
-        List<Setting> fastestFirst =
-                settings.stream()
-                        .filter(setting -> isFreshEnough(setting, goal, samples.size()))
-                        .sorted(
-                                Comparator.<Setting>comparingDouble(
-                                                setting -> weightedLatency(setting, goal))
-                                        .thenComparingInt(setting -> setting.r() + setting.w()))
-                        .toList();
-        Setting cheapest = fastestFirst.isEmpty() ? null : fastestFirst.getFirst();
-        Setting recommended =
-                fastestFirst.stream()
-                        .filter(setting ->
-                                new FaultTolerance(goal.n(), setting.r(), setting.w())
-                                        .isAsTolerantAsMajorities())
-                        .findFirst()
-                        .orElse(null);
-        String warning =
-                cheapest == null
-                        ? null
-                        : new FaultTolerance(goal.n(), cheapest.r(), cheapest.w())
-                                .warning(settingsInUse);
+        if (samples.size() < MIN_SAMPLES) {
+            return new Advice(
+                    goal, samples.size(), MIN_SAMPLES, List.of(), null, null, null, null, null);
+        }
+        Recommendation choice =
+                new Recommendation(
+                        goal,
+                        samples.size(),
+                        healthy,
+                        bucket,
+                        settings(goal, samples, healthy, bucket));
+        Setting cheapest = choice.cheapest();
         return new Advice(
-                goal, samples.size(), MIN_SAMPLES, settings, recommended, cheapest, warning);
+                goal,
+                samples.size(),
+                MIN_SAMPLES,
+                choice.explainedSettings(),
+                choice.recommended(),
+                cheapest,
+                FaultTolerance.of(healthy, goal.n(), cheapest.r(), cheapest.w())
+                        .warning(settingsInUse),
+                AvailabilityForecast.label(choice.kind()),
+                choice.command());
     }
 
-    private static List<Setting> settings(Goal goal, List<WriteSample> samples) {
+    private static List<Setting> settings(
+            Goal goal, List<WriteSample> samples, Outage healthy, @Nullable Bucket bucket) {
         int n = goal.n();
         SampledLatencies times = new SampledLatencies(samples);
         List<Setting> settings = new ArrayList<>();
@@ -124,7 +170,14 @@ public record Advice(
                                                 freshnessDelays, (double) goal.afterMillis())),
                                 rounded(readMillis),
                                 rounded(writeMillis),
-                                compareWithObserved(samples, n, r, w)));
+                                compareWithObserved(samples, n, r, w),
+                                bucket == null
+                                        ? null
+                                        : bucket.staleness().sum(bucket.name(), n, r, w),
+                                new Survives(
+                                        SurvivedFailures.of(healthy, n, r, w, Quorum.Kind.STRICT),
+                                        SurvivedFailures.of(healthy, n, r, w, Quorum.Kind.SLOPPY)),
+                                null));
             }
         }
         return settings;
@@ -165,21 +218,6 @@ public record Advice(
                                         .sum()
                                 / matchingSamples.size()),
                 matchingSamples.size());
-    }
-
-    /**
-     * With k samples, a stale rate below 1/k cannot be ruled out, so that rate is the assumed
-     * minimum.
-     */
-    private static boolean isFreshEnough(Setting setting, Goal goal, int samples) {
-        return setting.overlaps()
-                || Math.max(setting.stalePercent(), PERCENT / samples) + goal.freshPercent()
-                        <= PERCENT;
-    }
-
-    private static double weightedLatency(Setting setting, Goal goal) {
-        return goal.readsPercent() * setting.readP99Millis()
-                + (PERCENT - goal.readsPercent()) * setting.writeP99Millis();
     }
 
     private static double percent(double fraction) {

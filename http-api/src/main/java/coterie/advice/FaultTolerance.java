@@ -1,25 +1,29 @@
 package coterie.advice;
 
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Quorum;
+import coterie.replication.quorum.Outage;
+import coterie.replication.quorum.SurvivedFailures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The failures that a setting of N, R and W tolerates. */
-public record FaultTolerance(int n, int r, int w) {
+/**
+ * The failures that a setting of N, R and W tolerates.
+ *
+ * @param survived with a strict quorum, by which all settings are compared
+ */
+public record FaultTolerance(int n, int r, int w, SurvivedFailures survived) {
 
-    /** The setting of a bucket in a cluster in which {@code members} nodes store data. */
-    public static FaultTolerance of(BucketProperties bucket, int members) {
-        int n = Math.min(bucket.n(), members);
+    static FaultTolerance of(Outage healthy, int n, int r, int w) {
         return new FaultTolerance(
-                n, Math.min(bucket.r().resolve(n), n), Math.min(bucket.w().resolve(n), n));
+                n, r, w, SurvivedFailures.of(healthy, n, r, w, Quorum.Kind.STRICT));
     }
 
-    /** Whether this setting tolerates every failure that the default R and W do at the same N. */
-    boolean isAsTolerantAsMajorities() {
-        int majority = n / 2 + 1;
-        return warningAgainst(new FaultTolerance(n, majority, majority)) == null;
+    public static FaultTolerance of(Outage healthy, BucketProperties bucket) {
+        int n = Math.min(bucket.n(), healthy.ring().nonStandbyCount());
+        return of(healthy, n, bucket.r().cappedAt(n).resolve(n), bucket.w().cappedAt(n).resolve(n));
     }
 
     /**
@@ -36,11 +40,13 @@ public record FaultTolerance(int n, int r, int w) {
 
     private @Nullable String warningAgainst(FaultTolerance current) {
         List<String> drawbacks = new ArrayList<>();
-        if (n - r < current.n - current.r) {
-            drawbacks.add("reads can fail with " + pluralize(n - r + 1, "replica") + " down");
+        if (survived.reads() < current.survived.reads()) {
+            drawbacks.add(
+                    "reads can fail with " + pluralize(survived.reads() + 1, "node") + " down");
         }
-        if (n - w < current.n - current.w) {
-            drawbacks.add("writes can fail with " + pluralize(n - w + 1, "replica") + " down");
+        if (survived.writes() < current.survived.writes()) {
+            drawbacks.add(
+                    "writes can fail with " + pluralize(survived.writes() + 1, "node") + " down");
         }
         if (w < current.w) {
             drawbacks.add("an acknowledged write can be lost with " + pluralize(w, "disk"));

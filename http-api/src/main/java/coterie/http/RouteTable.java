@@ -33,6 +33,7 @@ import coterie.http.admin.LocalReports;
 import coterie.http.admin.MemberRoutes;
 import coterie.http.admin.MetadataProposer;
 import coterie.http.admin.NodeRoutes;
+import coterie.http.admin.QuorumRoutes;
 import coterie.http.admin.RepairRoutes;
 import coterie.http.admin.ReportRoutes;
 import coterie.http.admin.StrongKeyGauges;
@@ -391,7 +392,13 @@ final class RouteTable {
         routes.at("/v1/cluster/load", on(GET, STATUS, withoutQueryParameters(reports::load)));
         routes.at("/v1/cluster/storage", on(GET, STATUS, withoutQueryParameters(reports::storage)));
         routes.at("/v1/buckets", on(GET, STATUS, withoutQueryParameters(reports::buckets)));
-        routes.at("/v1/advice", on(GET, STATUS, reports::advice));
+        QuorumRoutes quorums =
+                new QuorumRoutes(dependencies.cluster(), dependencies.changes(), reports);
+        routes.at(
+                "/v1/cluster/staleness",
+                on(GET, STATUS, withoutQueryParameters(quorums::staleness)));
+        routes.at("/v1/cluster/availability", on(GET, STATUS, quorums::availability));
+        routes.at("/v1/advice", on(GET, STATUS, quorums::advice));
         routes.at("/", onGetOrHead(OTHER, ConsoleRoutes::file));
         routes.at("/console/{id}", onGetOrHead(OTHER, ConsoleRoutes::file));
     }

@@ -1,7 +1,8 @@
-// The Advisor view: the staleness and latency that /v1/advice predicts for each R and W in this cluster.
-/** @import {Advice, Setting, View} from "./types.js" */
+// The Advisor view: the staleness, latency and availability of each R and W in this cluster.
+/** @import {Advice, Setting, Survived, View} from "./types.js" */
 import { sendChecked, fetchJson, hasRole, pathOf, queryString } from "./api.js";
 import { taskHandler, card, field, h, latestOnlyLoader, note, options, show, table } from "./dom.js";
+import { stalenessCard } from "./staleness.js";
 import { TRIAL_BUCKET } from "./trial.js";
 import { readKey } from "./values.js";
 import { formatCount, maxReplicaCount, formatNumber, rangeFromOne } from "./words.js";
@@ -18,7 +19,7 @@ function nameOf(setting) {
 }
 
 /** @param {Advice} advice */
-function recommendation({ recommended, cheapest, warning, samples, samplesNeeded }) {
+function recommendation({ recommended, cheapest, warning, command, samples, samplesNeeded }) {
   if (!cheapest) {
     return h(
       "p",
@@ -26,11 +27,12 @@ function recommendation({ recommended, cheapest, warning, samples, samplesNeeded
       `No advice yet: ${formatCount(samples, "replicated write")} sampled in the last 15 minutes, and ${samplesNeeded} are needed.`,
     );
   }
-  const fastest = `${nameOf(cheapest)} is the fastest setting that is fresh enough`;
+  const cheapestText = `${nameOf(cheapest)} is the cheapest setting that is fresh enough`;
   const reason = "it is fresh enough, and tolerates as many failures as the default R and W";
   return [
     recommended && h("p", { class: "answer" }, `${nameOf(recommended)} is recommended: ${reason}.`),
-    h("p", {}, fastest, warning && h("span", { class: "warn" }, `, but ${warning}`), "."),
+    h("p", {}, cheapestText, warning && h("span", { class: "warn" }, `, but ${warning}`), "."),
+    command && h("p", {}, "To apply the recommendation: ", h("code", {}, command)),
     note(
       `Based on ${formatCount(samples, "sampled write")}. `,
       recommended?.overlaps && `With ${nameOf(recommended)} and a strict quorum, no read is stale.`,
@@ -38,31 +40,57 @@ function recommendation({ recommended, cheapest, warning, samples, samplesNeeded
   ];
 }
 
-/** @param {Advice} advice */
-function settingsCard({ recommended, cheapest, settings }) {
+/** Rounds up to the two digits that a few hundred samples can support. */
+const ESTIMATE = new Intl.NumberFormat("en", { maximumSignificantDigits: 2, roundingMode: "ceil" });
+
+/** With k samples, a rate below 1/k cannot be ruled out. @param {Setting} setting @param {number} samples */
+function predictedStaleness({ overlaps, stalePercent }, samples) {
+  if (overlaps) return "none if strict";
+  return stalePercent < 100 / samples
+    ? `below ${ESTIMATE.format(100 / samples)} %`
+    : `${ESTIMATE.format(stalePercent)} %`;
+}
+
+/** @param {Survived} survived */
+const formatSurvived = ({ reads, writes }) => `${reads}, ${writes}`;
+
+/** @param {Setting} setting @param {boolean} hasBucket */
+function measurement({ measured, check }, hasBucket) {
+  if (hasBucket) return measured && `at most ${formatNumber(measured.atMostPercent)} % of ${measured.checked}`;
+  return (
+    check &&
+    `${ESTIMATE.format(check.predictedPercent)} % and ${ESTIMATE.format(check.sampledPercent)} %, from ${formatCount(check.samples, "sample")}`
+  );
+}
+
+/** @param {Advice} advice @param {boolean} hasBucket */
+function settingsCard({ recommended, cheapest, settings, samples }, hasBucket) {
   const rows = settings.map((setting) => [
     [
       `${nameOf(setting)} `,
       nameOf(setting) === nameOf(recommended) && h("span", { class: "badge good" }, "recommended"),
       " ",
-      nameOf(setting) === nameOf(cheapest) && h("span", { class: "badge" }, "fastest"),
+      nameOf(setting) === nameOf(cheapest) && h("span", { class: "badge" }, "cheapest"),
     ],
-    setting.overlaps ? "none" : `${formatNumber(setting.stalePercent)} %`,
-    `${formatNumber(setting.readP99Millis)} ms`,
-    `${formatNumber(setting.writeP99Millis)} ms`,
-    setting.check
-      ? `${formatNumber(setting.check.predictedPercent)} % and ${formatNumber(setting.check.sampledPercent)} %, from ${formatCount(setting.check.samples, "sample")}`
-      : "",
+    predictedStaleness(setting, samples),
+    measurement(setting, hasBucket),
+    `${ESTIMATE.format(setting.readP99Millis)} ms`,
+    `${ESTIMATE.format(setting.writeP99Millis)} ms`,
+    formatSurvived(setting.survives.strict),
+    formatSurvived(setting.survives.sloppy),
+    setting.passedOver,
   ]);
+  const measuredHeading = hasBucket ? "Measured" : "Stale at once: predicted and sampled";
   return card(
     "All settings",
     table(
       "Settings",
-      ["Setting", "Stale reads", "Read p99", "Write p99", "Stale immediately after a write: predicted and measured"],
+      ["Setting", "Stale, predicted", measuredHeading, "Read p99", "Write p99", "Strict", "Sloppy", "Passed over"],
       rows,
     ),
     note(
-      "Predictions use Probabilistically Bounded Staleness with latencies measured at the coordinating replica. The last column compares the model with measurements, for each W that clients use.",
+      "Predictions are for reads at the given time after a write, while all nodes are healthy. ",
+      "Strict and Sloppy are the node failures that all reads, and all writes, survive with that quorum.",
     ),
   );
 }
@@ -91,8 +119,10 @@ export function advisorView() {
   const messages = h("div", { role: "alert" });
   const headline = h("div", { role: "status" });
   const settingsPanel = h("div");
+  const stalenessPanel = h("div");
+  const bucketInput = h("input", { type: "text" });
   const freshPercentInput = h("input", { type: "number", min: 0, max: 100, step: "any", required: true, value: 99 });
-  const delayInput = h("input", { type: "number", min: 0, max: 60_000, required: true, value: 0 });
+  const delayInput = h("input", { type: "number", min: 0, max: 60_000 });
   const readPercentInput = h("input", { type: "number", min: 0, max: 100, step: "any", required: true, value: 50 });
   const replicaCountSelect = h("select");
   const adviceLoader = latestOnlyLoader(messages);
@@ -100,14 +130,20 @@ export function advisorView() {
   /** @param {Event=} event */
   function loadAdvice(event) {
     event?.preventDefault();
+    const bucket = bucketInput.value.trim();
+    const query = queryString({
+      n: replicaCountSelect.value,
+      fresh: freshPercentInput.value,
+      ...(delayInput.value && { after: `${delayInput.value}ms` }),
+      reads: readPercentInput.value,
+      ...(bucket && { bucket }),
+    });
     return adviceLoader(
-      () =>
-        fetchJson(
-          `v1/advice?${queryString({ n: replicaCountSelect.value, fresh: freshPercentInput.value, after: `${delayInput.value}ms`, reads: readPercentInput.value })}`,
-        ),
-      (advice) => {
+      () => Promise.all([fetchJson(`v1/advice?${query}`), fetchJson("v1/cluster/staleness")]),
+      ([advice, staleness]) => {
         show(headline, recommendation(advice));
-        show(settingsPanel, advice.cheapest && settingsCard(advice));
+        show(settingsPanel, advice.cheapest && settingsCard(advice, bucket !== ""));
+        show(stalenessPanel, stalenessCard(staleness));
       },
     );
   }
@@ -126,15 +162,22 @@ export function advisorView() {
   const form = h(
     "form",
     { class: "row", onsubmit: loadAdvice },
+    field("Bucket (optional)", bucketInput),
     field("Required fresh reads (%)", freshPercentInput),
-    field("Time after a write (ms)", delayInput),
+    field("Time after a write (ms, optional)", delayInput),
     field("Share of reads (%)", readPercentInput),
     field("Replicas (N)", replicaCountSelect),
     h("button", { class: "primary" }, "Advise"),
     trialButton,
   );
   return {
-    element: h("div", { class: "stack" }, card("How fresh must reads be?", form, headline, messages), settingsPanel),
+    element: h(
+      "div",
+      { class: "stack" },
+      card("How fresh must reads be?", form, headline, messages),
+      settingsPanel,
+      stalenessPanel,
+    ),
     onOpen: loadAdvice,
     update({ cluster }) {
       const replicaCount = String(Math.min(Number(replicaCountSelect.value) || 3, maxReplicaCount(cluster)));

@@ -1,7 +1,7 @@
 // The Safety view: an overall verdict on whether the data is safe, followed by the reasons.
 /** @import {Partition, RepairRound, Safety, Verdict, View} from "./types.js" */
-import { sendChecked, hasRole } from "./api.js";
-import { taskHandler, card, h, note, show, table } from "./dom.js";
+import { fetchJson, sendChecked, hasRole } from "./api.js";
+import { taskHandler, card, h, latestOnlyLoader, note, show, table } from "./dom.js";
 import { formatBytes, formatCount, formatDuration, memberLabel } from "./words.js";
 
 /** @type {Record<Verdict, string>} */
@@ -28,6 +28,16 @@ function verdictCard({ verdict, reasons }) {
         {},
         otherReasons.map((reason) => h("li", {}, reason.text)),
       ),
+  );
+}
+
+/** @param {{warnings: string[]}} forecast */
+function availabilityList({ warnings }) {
+  if (warnings.length === 0) return note("No requests are stopped, and no bucket depends on one member.");
+  return h(
+    "ul",
+    {},
+    warnings.map((warning) => h("li", {}, warning)),
   );
 }
 
@@ -99,6 +109,9 @@ function partitionsCard(partitions) {
 /** @param {() => Promise<void>} poll @returns {View} */
 export function safetyView(poll) {
   const verdictPanel = h("div");
+  const availabilityPanel = h("div");
+  const availabilityErrors = h("div");
+  const availabilityLoader = latestOnlyLoader(availabilityErrors);
   const repairPanel = h("div");
   const hintsPanel = h("div");
   const partitionsPanel = h("div");
@@ -115,6 +128,7 @@ export function safetyView(poll) {
       h("div", { class: "page-action" }, repairButton),
       messages,
       verdictPanel,
+      card("What one failure would stop", availabilityErrors, availabilityPanel),
       h("div", { class: "columns" }, card("Repair", repairPanel), hintsPanel),
       partitionsPanel,
     ),
@@ -122,6 +136,10 @@ export function safetyView(poll) {
       repairButton.disabled = !hasRole("admin");
       if (!safety) return show(verdictPanel, note("Waiting for the members …"));
       show(verdictPanel, verdictCard(safety));
+      availabilityLoader(
+        () => fetchJson("v1/cluster/availability"),
+        (forecast) => show(availabilityPanel, availabilityList(forecast)),
+      );
       show(
         repairPanel,
         table(

@@ -32,9 +32,15 @@
  * @typedef {{name: string, strong: boolean, properties?: ?Properties}} Bucket
  * @typedef {{atMicros: number, from: string, to: string, step: string, answer?: string, micros?: number}} RequestStep
  * @typedef {{r: number, w: number, overlaps: boolean, stalePercent: number, readP99Millis: number,
- *   writeP99Millis: number, check: ?{predictedPercent: number, sampledPercent: number, samples: number}}} Setting
+ *   writeP99Millis: number, check: ?{predictedPercent: number, sampledPercent: number, samples: number},
+ *   measured: ?StalenessRow, survives: {strict: Survived, sloppy: Survived}, passedOver: ?string}} Setting
+ * @typedef {{reads: number, writes: number}} Survived
+ * @typedef {{bucket: string, w: number, r: number, trial: boolean, checked: number, stale: number, unknown: number,
+ *   atMostPercent: number, oldestMissedMillis: ?number}} StalenessRow
+ * @typedef {{minutes: number, checkPercents: number[], rows: StalenessRow[], notReporting: string[], paused: string[],
+ *   restarted: string[], regional: boolean}} Staleness
  * @typedef {{wish: {n: number}, samples: number, samplesNeeded: number, settings: Setting[],
- *   recommended?: ?Setting, cheapest: ?Setting, warning: ?string}} Advice
+ *   recommended?: ?Setting, cheapest: ?Setting, warning: ?string, command: ?string}} Advice
  * @typedef {{millis: string, from: string, to: ?string, lost: boolean, text: string}} ScenarioStep
  * @typedef {{protocol: string, scenario: string, title: string, lanes: string[], steps: ScenarioStep[],
  *   ending: ScenarioStep[]}} Scenario

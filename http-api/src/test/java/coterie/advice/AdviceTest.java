@@ -3,10 +3,20 @@ package coterie.advice;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.ReadCheckCount;
+import coterie.replication.api.ReadCheckReport;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.quorum.Outage;
+import coterie.replication.quorum.SurvivedFailures;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.ring.Member;
+import coterie.ring.Ring;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -30,7 +40,21 @@ class AdviceTest {
         return Advice.of(
                 new Advice.Goal(3, afterMillis, freshPercent, readsPercent),
                 Collections.nCopies(samples, sample(1, 1)),
-                List.of(new FaultTolerance(3, 2, 2)));
+                cluster(3),
+                List.of(tolerance(3, 3, 2, 2)),
+                null);
+    }
+
+    private static Outage cluster(int nodes) {
+        Ring ring = ScriptedCluster.ringOf(nodes, 8);
+        return new Outage(
+                ClusterMetadata.initial(ring),
+                ring.members().stream().map(Member::id).toList(),
+                true);
+    }
+
+    private static FaultTolerance tolerance(int nodes, int n, int r, int w) {
+        return FaultTolerance.of(cluster(nodes), n, r, w);
     }
 
     private static Advice.Setting setting(Advice advice, int r, int w) {
@@ -105,20 +129,62 @@ class AdviceTest {
         assertThat(advice(0, 99, 50, 200).warning())
                 .isEqualTo(prefix + "an acknowledged write can be lost with 1 disk");
         assertThat(advice(0, 100, 99, 200).warning())
-                .isEqualTo(prefix + "writes can fail with 1 replica down");
+                .isEqualTo(prefix + "writes can fail with 1 node down");
         assertThat(advice(18, 99.6, 50, 200).warning())
-                .startsWith(prefix + "reads can fail with 1 replica down, and an acknowledged");
+                .startsWith(prefix + "reads can fail with 1 node down, and an acknowledged");
     }
 
     @Test
     void aSettingIsComparedWithEverySettingInUse() {
-        FaultTolerance majority = new FaultTolerance(3, 2, 2);
+        FaultTolerance majority = tolerance(5, 3, 2, 2);
 
         assertThat(majority.warning(List.of(majority))).isNull();
-        assertThat(majority.warning(List.of(majority, new FaultTolerance(3, 1, 2))))
-                .endsWith("N=3 R=1 W=2: reads can fail with 2 replicas down");
-        assertThat(majority.warning(List.of(new FaultTolerance(5, 3, 3))))
+        assertThat(majority.warning(List.of(majority, tolerance(5, 3, 1, 2))))
+                .endsWith("N=3 R=1 W=2: reads can fail with 2 nodes down");
+        assertThat(majority.warning(List.of(tolerance(5, 5, 3, 3))))
                 .contains("N=5", "reads", "writes", "2 disks");
+    }
+
+    private static Advice adviceForBucket(double freshPercent, long checked, long stale) {
+        ReadCheckCount trial =
+                new ReadCheckCount(
+                        new ReadCheckCount.Setting("b", 3, 2, 1, true), checked, stale, 0, 5);
+        Staleness staleness =
+                Staleness.of(
+                        cluster(3).metadata(),
+                        Map.of("n1", new ReadCheckReport(1, List.of(trial))),
+                        _ -> true);
+        return Advice.of(
+                new Advice.Goal(3, 0, freshPercent, 95),
+                Collections.nCopies(200, sample(1, 1)),
+                cluster(3),
+                List.of(),
+                new Advice.Bucket("b", BucketProperties.DEFAULT, staleness, true));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "99, 1000, 0, , --r 1 --w quorum --quorum sloppy",
+        "99, 100, 0, too few checked reads, --r quorum --w quorum --quorum sloppy",
+        "99, 1000, 20, too stale, --r quorum --w quorum --quorum sloppy",
+        "50, 1000, 600, too stale, --r quorum --w quorum --quorum sloppy",
+        "100, 1000000, 0, too few checked reads, --r quorum --w quorum --quorum strict"
+    })
+    void realReadsDecideWhereTheyAreEnough(
+            double fresh, long checked, long stale, String reason, String options) {
+        Advice advice = adviceForBucket(fresh, checked, stale);
+
+        assertThat(setting(advice, 1, 2).passedOver()).isEqualTo(reason);
+        assertThat(setting(advice, 1, 3).passedOver()).isEqualTo("survives fewer failures");
+        assertThat(advice.command()).isEqualTo("coterie bucket b " + options);
+    }
+
+    @Test
+    void strictReadsSurviveNoMoreFailuresThanTheVoters() {
+        assertThat(setting(advice(0, 99, 50, 200), 1, 3).survives())
+                .isEqualTo(
+                        new Advice.Survives(
+                                new SurvivedFailures(1, 0), new SurvivedFailures(2, 0)));
     }
 
     @Test
@@ -158,8 +224,20 @@ class AdviceTest {
                                     .limit(100)
                                     .toList();
                     int n = random.nextInt(1, 6);
-                    Advice immediate = Advice.of(new Advice.Goal(n, 0, 99, 50), samples, List.of());
-                    Advice delayed = Advice.of(new Advice.Goal(n, 3, 99, 50), samples, List.of());
+                    Advice immediate =
+                            Advice.of(
+                                    new Advice.Goal(n, 0, 99, 50),
+                                    samples,
+                                    cluster(9),
+                                    List.of(),
+                                    null);
+                    Advice delayed =
+                            Advice.of(
+                                    new Advice.Goal(n, 3, 99, 50),
+                                    samples,
+                                    cluster(9),
+                                    List.of(),
+                                    null);
 
                     assertThat(immediate.settings()).hasSize(n * n);
                     assertThat(immediate.recommended()).isNotNull();

@@ -3,6 +3,8 @@ package coterie.http;
 import coterie.http.admin.RepairStatus;
 import coterie.replication.api.LagReport;
 import coterie.replication.api.Losses;
+import coterie.replication.api.ReadCheckCount;
+import coterie.replication.api.ReadCheckReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.ScrubStatus;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 /** A repair status whose hints and pending repairs a test sets. */
 public final class FakeRepairStatus implements RepairStatus {
 
+    public volatile List<ReadCheckCount> readChecks = List.of();
     public static final long NOW_MILLIS = 1_795_255_200_123L;
 
     public volatile List<HintBacklog> hints = List.of();
@@ -77,6 +80,11 @@ public final class FakeRepairStatus implements RepairStatus {
     @Override
     public void reportUncopied(Consumer<Map<String, Set<Integer>>> listener) {
         listener.accept(Map.of());
+    }
+
+    @Override
+    public void reportReadChecks(Consumer<ReadCheckReport> listener) {
+        listener.accept(new ReadCheckReport(1, readChecks));
     }
 
     @Override

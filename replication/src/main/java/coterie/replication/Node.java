@@ -590,6 +590,11 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                         repair.oldestHintMillis()));
     }
 
+    @Override
+    public boolean areHintsEnabled() {
+        return settings.hints().enabled();
+    }
+
     /** The service that fetches the members' status reports. */
     public ReportService reports() {
         return firstShard.reporting();

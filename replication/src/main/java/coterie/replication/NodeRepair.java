@@ -1,6 +1,8 @@
 package coterie.replication;
 
 import coterie.replication.api.LagReport;
+import coterie.replication.api.ReadCheckCount;
+import coterie.replication.api.ReadCheckReport;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.LossAcceptance;
@@ -82,6 +84,15 @@ public final class NodeRepair {
     /** Reports the writes that replicas may lack. The listener is called on a shard's mailbox. */
     public void reportLag(Consumer<LagReport> listener) {
         shards.first().post(() -> lagReporter.report(listener));
+    }
+
+    /** Sums the shards' recent read checks. The listener is called on a shard's mailbox. */
+    public void reportReadChecks(Consumer<ReadCheckReport> listener) {
+        int percent = shards.first().context().settings().readCheckPercent();
+        List<ReadCheckCount> counts = new ArrayList<>();
+        shards.visitInTurn(
+                shard -> counts.addAll(shard.coordinator().readChecks().counts()),
+                () -> listener.accept(new ReadCheckReport(percent, ReadCheckCount.sum(counts))));
     }
 
     /** The progress of the latest round of anti-entropy repair. */

@@ -300,6 +300,11 @@ public enum Setting {
             Topic.OPERATION,
             Range.numbers(0, 100).withDefault("1"),
             "the percentage of requests without a traceparent that are traced"),
+    READS_CHECK_PERCENT(
+            "reads.check-percent",
+            Topic.OPERATION,
+            Range.numbers(0, 100).withDefault("1"),
+            "the percentage of reads that are compared with all primaries, to measure staleness"),
     DYNAMODB_ECHO_OPTIONS(
             "dynamodb.echo-options",
             Topic.OPERATION,

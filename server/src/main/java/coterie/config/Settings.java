@@ -44,6 +44,7 @@ public record Settings(
         int voters,
         int strongReplicaCount,
         OptionalLong backgroundBytesPerSecond,
+        int readCheckPercent,
         SecuritySettings security,
         TelemetrySettings telemetry,
         boolean echoesTableOptions,
@@ -152,7 +153,8 @@ public record Settings(
                 backgroundBytesPerSecond.isEmpty()
                         ? 0
                         : Math.max(1, backgroundBytesPerSecond.getAsLong() / shards),
-                new RingSettings(ringLease.toNanos(), voters));
+                new RingSettings(ringLease.toNanos(), voters),
+                readCheckPercent);
     }
 
     /** All defaults. */
@@ -200,6 +202,7 @@ public record Settings(
                 values.number(Setting.CONSENSUS_VOTERS),
                 values.number(Setting.STRONG_COPIES),
                 values.bytesOrAuto(Setting.BACKGROUND_BUDGET),
+                values.number(Setting.READS_CHECK_PERCENT),
                 SecuritySettings.read(values),
                 telemetry(values),
                 values.isTrue(Setting.DYNAMODB_ECHO_OPTIONS),

@@ -1,23 +1,31 @@
 package coterie.server;
 
 import coterie.replication.Node;
+import coterie.replication.api.Freshness;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.Lag;
 import coterie.replication.api.ReclaimKind;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.EventListener;
 import coterie.replication.transport.PeerTransport;
 import coterie.telemetry.Logging;
 import coterie.telemetry.Meters;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,6 +38,8 @@ final class NodeMetrics implements EventListener {
 
     private final Map<Event, LongAdder> counts = new EnumMap<>(Event.class);
 
+    private final Map<Freshness.Result, Counter> readChecks = new EnumMap<>(Freshness.Result.class);
+    private final Timer missedWrites;
     private final PurgeWatermark purgeWatermark;
 
     NodeMetrics(MeterRegistry registry, PurgeWatermark purgeWatermark) {
@@ -40,6 +50,31 @@ final class NodeMetrics implements EventListener {
             counts.put(event, count);
             String kind = event.label();
             meters.counter("coterie.events", "Shard events, by kind", count::sum, "event", kind);
+        }
+        for (Freshness.Result result : Freshness.Result.values()) {
+            String label = result.name().toLowerCase(Locale.ROOT);
+            readChecks.put(
+                    result,
+                    meters.counter(
+                            "coterie.read.checks",
+                            "Sampled reads that were compared with all primaries, by result",
+                            "result",
+                            label));
+        }
+        missedWrites =
+                meters.timer(
+                        "coterie.read.missed.write.age",
+                        "The age of the oldest write that a checked stale read has missed",
+                        LongStream.of(10, 100, 1_000, Lag.IN_FLIGHT_MILLIS, 60_000, 600_000)
+                                .mapToObj(Duration::ofMillis)
+                                .toArray(Duration[]::new));
+    }
+
+    @Override
+    public void recordReadCheck(GetRequest read, Freshness freshness) {
+        Objects.requireNonNull(readChecks.get(freshness.result())).increment();
+        if (freshness.missedMillis() != Freshness.NO_AGE) {
+            missedWrites.record(Duration.ofMillis(freshness.missedMillis()));
         }
     }
 

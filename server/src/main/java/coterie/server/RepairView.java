@@ -3,6 +3,7 @@ package coterie.server;
 import coterie.http.admin.RepairStatus;
 import coterie.replication.Node;
 import coterie.replication.api.LagReport;
+import coterie.replication.api.ReadCheckReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
@@ -138,6 +139,11 @@ final class RepairView implements RepairStatus {
     @Override
     public void reportUncopied(Consumer<Map<String, Set<Integer>>> listener) {
         node.repair().reportUncopied(listener);
+    }
+
+    @Override
+    public void reportReadChecks(Consumer<ReadCheckReport> listener) {
+        node.repair().reportReadChecks(listener);
     }
 
     @Override

@@ -8,6 +8,8 @@ import coterie.benchmarks.charts.MeasuredValue;
 import coterie.benchmarks.harness.Formats;
 import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.quorums.QuorumResults.Estimate;
+import coterie.replication.api.Quorum;
+import coterie.replication.quorum.SurvivedFailures;
 import java.io.PrintWriter;
 import java.util.Collection;
 import java.util.Collections;
@@ -38,14 +40,14 @@ record QuorumReport(QuorumResults results) {
         out.printf("%nParentheses hold 95%% confidence intervals. A dash means too few samples.%n");
         printSummary(out);
         out.printf("%n### Stale reads and failures tolerated%n%n");
+        out.printf(
+                "The failures are for a cluster of N nodes. Strict quorums also need a majority of the voters.%n%n");
         ResultTable<QuorumSetting> guarantees =
                 settingsTable()
                         .column(
-                                "Failures tolerated: reads, writes",
-                                setting ->
-                                        (setting.n() - setting.r())
-                                                + ", "
-                                                + (setting.n() - setting.w()));
+                                "Failures survived, strict: reads, writes",
+                                survived(Quorum.Kind.STRICT))
+                        .column("Sloppy", survived(Quorum.Kind.SLOPPY));
         for (Scenario scenario : results.scenarios()) {
             guarantees.column(
                     "Stale: " + scenario.label().replace('-', ' '), staleReadCells(scenario));
@@ -78,6 +80,12 @@ record QuorumReport(QuorumResults results) {
                 .column("Median write, ms", cells(slowest, QuorumMetric.WRITE_P50_MS))
                 .column("Stale reads", staleReadCells(slowest))
                 .printMarkdown(results.settings(), out);
+    }
+
+    private static Function<QuorumSetting, SurvivedFailures> survived(Quorum.Kind kind) {
+        return setting ->
+                SurvivedFailures.inClusterOf(
+                        setting.n(), setting.n(), setting.r(), setting.w(), kind);
     }
 
     private static ResultTable<QuorumSetting> settingsTable() {

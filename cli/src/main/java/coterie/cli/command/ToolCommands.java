@@ -39,7 +39,9 @@ public final class ToolCommands {
                                     .formatted(name, name));
                 };
         CommandSpec placeholder = CommandSpec.wrapWithoutInspection(reject);
-        placeholder.usageMessage().description(summary);
+        placeholder
+                .usageMessage()
+                .description(summary, "It is not in the packages, and needs a source checkout.");
         placeholder.parser().unmatchedArgumentsAllowed(true);
         commands.addSubcommand(name, placeholder);
     }

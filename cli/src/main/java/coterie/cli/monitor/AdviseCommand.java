@@ -1,11 +1,12 @@
 package coterie.cli.monitor;
 
+import static coterie.cli.monitor.OutageOptions.parameter;
+
 import coterie.advice.Advice;
+import coterie.advice.Staleness;
 import coterie.cli.options.DocumentCommand;
-import coterie.cli.options.KeyParameters;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
-import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -13,13 +14,20 @@ import picocli.CommandLine.Option;
 @Command(
         name = "advise",
         description = {
-            "Predicts stale reads and p99 latency for each R and W.",
-            "It uses writes that the cluster has sampled, and recommends the fastest setting that is fresh enough"
+            "Compares staleness, latency and availability for each R and W.",
+            "It uses requests that the cluster has sampled, and recommends the fastest setting that is fresh enough"
                     + " and tolerates as many failures as the default R and W."
         },
-        footer = "coterie advise --fresh 99.5 --after 10ms",
+        footer = "coterie advise --bucket prices --fresh 99.5 --reads 95",
         mixinStandardHelpOptions = true)
 public final class AdviseCommand extends DocumentCommand<Advice> {
+
+    @Option(
+            names = "--bucket",
+            paramLabel = "BUCKET",
+            description =
+                    "advise for this bucket, by the measured staleness of its reads unless --after is given")
+    private @Nullable String bucket;
 
     @Option(
             names = "--fresh",
@@ -43,7 +51,7 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
     @Option(
             names = "--n",
             paramLabel = "N",
-            description = "the number of replicas of a key (default: 3)")
+            description = "the number of replicas of a key (default: the bucket's, or 3)")
     private @Nullable String n;
 
     public AdviseCommand() {
@@ -56,11 +64,8 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                 + parameter("fresh", fresh)
                 + parameter("after", after)
                 + parameter("reads", reads)
-                + parameter("n", n);
-    }
-
-    private static String parameter(String name, @Nullable String value) {
-        return value == null ? "" : name + "=" + KeyParameters.percentEncode(value) + "&";
+                + parameter("n", n)
+                + parameter("bucket", bucket);
     }
 
     @Override
@@ -83,35 +88,86 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                             + "it is fresh enough, and tolerates as many failures as the default R and W");
         }
         Advice.Goal goal = advice.wish();
-        String percent =
-                BigDecimal.valueOf(goal.freshPercent()).stripTrailingZeros().toPlainString();
+        String percent = Figures.plain(goal.freshPercent());
+        String target =
+                (bucket != null && after == null)
+                        ? "of '%s' fresh, by its checked reads and".formatted(bucket)
+                        : "fresh %s ms after a write, by".formatted(goal.afterMillis());
         console.line(
-                ("R=%s W=%s is the cheapest of N=%s with %s %% of the reads fresh %s ms after a write,"
-                                        + " by %s sampled writes")
+                "R=%s W=%s is the cheapest of N=%s with %s %% of the reads %s %s sampled writes"
                                 .formatted(
                                         cheapest.r(),
                                         cheapest.w(),
                                         goal.n(),
                                         percent,
-                                        goal.afterMillis(),
+                                        target,
                                         advice.samples())
                         + (advice.warning() == null ? "" : "; but " + advice.warning()));
         console.line("");
-        new TextTable<>(advice.settings())
-                .column("R", Advice.Setting::r)
-                .column("W", Advice.Setting::w)
-                .column("STALE %", Advice.Setting::stalePercent)
-                .column("READ P99 MS", Advice.Setting::readP99Millis)
-                .column("WRITE P99 MS", Advice.Setting::writeP99Millis)
+        table(advice).lines().forEach(console::line);
+        if (advice.command() != null) {
+            console.line("");
+            console.line(
+                    "STALE % is predicted for reads "
+                            + goal.afterMillis()
+                            + " ms after a write, while all nodes are healthy."
+                            + (bucket == null ? "" : " MEASURED is for the bucket's real reads."));
+            console.line(
+                    "STRICT and SLOPPY are the node failures that all reads, and all writes, survive with that quorum.");
+            console.line(
+                    "Only R + W > N with a strict quorum keeps every read fresh during failures.");
+            console.line("");
+            console.line("To apply the recommendation:");
+            console.line("  " + advice.command());
+        }
+    }
+
+    private TextTable<Advice.Setting> table(Advice advice) {
+        TextTable<Advice.Setting> table =
+                new TextTable<>(advice.settings())
+                        .column("R", Advice.Setting::r)
+                        .column("W", Advice.Setting::w)
+                        .column("STALE %", setting -> formatPredicted(setting, advice.samples()))
+                        .column("READ P99 MS", setting -> Figures.estimate(setting.readP99Millis()))
+                        .column(
+                                "WRITE P99 MS",
+                                setting -> Figures.estimate(setting.writeP99Millis()));
+        if (bucket == null) {
+            table.column(
+                    "STALE % AT ONCE: PREDICTED, SAMPLED",
+                    AdviseCommand::formatPredictedAndSampled);
+        } else {
+            table.column("MEASURED", setting -> formatMeasured(setting.measured()));
+        }
+        return table.column(
+                        "STRICT",
+                        setting -> setting.survives() == null ? null : setting.survives().strict())
                 .column(
-                        "STALE % AT ONCE: PREDICTED, SAMPLED",
-                        AdviseCommand::formatPredictedAndSampled)
-                .lines()
-                .forEach(console::line);
+                        "SLOPPY",
+                        setting -> setting.survives() == null ? null : setting.survives().sloppy())
+                .column("PASSED OVER", Advice.Setting::passedOver);
+    }
+
+    /** With k samples, a rate below 1/k cannot be ruled out. */
+    private static String formatPredicted(Advice.Setting setting, int samples) {
+        double resolution = 100.0 / samples;
+        return (!setting.overlaps() && setting.stalePercent() < resolution)
+                ? "<" + Figures.estimate(resolution)
+                : setting.overlaps() ? "0.0" : Figures.estimate(setting.stalePercent());
+    }
+
+    private static @Nullable String formatMeasured(Staleness.@Nullable Row row) {
+        return row == null
+                ? null
+                : "at most " + Figures.plain(row.atMostPercent()) + "% of " + row.checked();
     }
 
     private static String formatPredictedAndSampled(Advice.Setting setting) {
         Advice.StalenessComparison check = setting.check();
-        return check == null ? "-" : check.predictedPercent() + ", " + check.sampledPercent();
+        return check == null
+                ? "-"
+                : Figures.estimate(check.predictedPercent())
+                        + ", "
+                        + Figures.estimate(check.sampledPercent());
     }
 }

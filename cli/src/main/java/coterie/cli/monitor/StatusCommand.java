@@ -3,6 +3,7 @@ package coterie.cli.monitor;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.advice.AvailabilityForecast;
 import coterie.cli.api.AdminDocuments;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
@@ -27,14 +28,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
         name = "status",
         description = {
             "Prints the health and the members of the cluster.",
-            "It also prints the ring change in progress, pending hints, the state of repair, and"
-                    + " disk usage."
+            "It also prints the ring change in progress, pending hints, the state of repair,"
+                    + " disk usage, and the buckets that one failure would stop."
         },
         footer = "coterie status --url http://127.0.0.1:8102",
         mixinStandardHelpOptions = true)
@@ -57,6 +59,8 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
             description = "wait up to this time for the health 'safe', and otherwise exit with 1")
     private @Nullable Duration waitSafe;
 
+    @Mixin private final OutageOptions outage = new OutageOptions();
+
     /** A JSON tree, because an enum would reject a verdict that a newer version has added. */
     private @Nullable JsonNode assessment;
 
@@ -66,15 +70,48 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     @Override
     public Integer call() {
-        if (waitSafe == null) {
-            return super.call();
+        boolean isSafe = waitSafe == null || awaitSafe(waitSafe);
+        if (outage.isGiven()) {
+            printForecast();
+        } else {
+            var _ = super.call();
         }
-        boolean isSafe = awaitSafe(waitSafe);
-        Integer status = super.call();
         if (!isSafe) {
             throw new ProblemException("the cluster has not become safe in time");
         }
-        return status;
+        return 0;
+    }
+
+    private void printForecast() {
+        byte[] document = client().get(outage.target()).requireSuccess().body();
+        AvailabilityForecast forecast = AdminDocuments.read(document, AvailabilityForecast.class);
+        try (StandardOutput console = new StandardOutput()) {
+            if (printsJson()) {
+                console.write(document);
+                console.line("");
+            } else {
+                // The forecast assumes that the running nodes have their data.
+                var _ = printHealth(console);
+                OutageOptions.print(forecast, console);
+            }
+        }
+        if (!forecast.available()) {
+            throw new ProblemException(
+                    "requests would fail without " + String.join(", ", forecast.without()));
+        }
+    }
+
+    /** Nodes before 0.8 lack the route, and the rest of the status is still useful. */
+    private List<String> availabilityWarnings() {
+        try {
+            return client().getJson(OutageOptions.PATH)
+                    .path("warnings")
+                    .valueStream()
+                    .map(JsonNode::asText)
+                    .toList();
+        } catch (UnreachableException | ProblemException _) {
+            return List.of();
+        }
     }
 
     /** Also waits for a node that does not respond yet, because it may just have been restarted. */
@@ -120,6 +157,9 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     public byte[] toJson(byte[] document) {
         ObjectNode status = AdminDocuments.read(document, ObjectNode.class);
         JsonNode safety = safety();
+        if (safety.has("nodes")) {
+            availabilityWarnings().forEach(status.putArray("availability")::add);
+        }
         status.set("verdict", safety.get("verdict"));
         status.set("reasons", safety.get("reasons"));
         return status.toString().getBytes(StandardCharsets.UTF_8);
@@ -160,6 +200,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         forecast(cluster, poll, reports).forEach(console::line);
         console.line(LastBackupLine.of(reports.values()));
         if (safety.has("nodes")) {
+            availabilityWarnings().forEach(warning -> console.line("availability: " + warning));
             printPendingUpgrade(console);
         }
         console.line("");

@@ -48,6 +48,10 @@ public abstract class DocumentCommand<T> implements Subcommand {
         return "";
     }
 
+    public final boolean printsJson() {
+        return json;
+    }
+
     public final ApiClient client() {
         return client.client();
     }

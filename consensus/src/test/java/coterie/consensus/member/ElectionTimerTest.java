@@ -12,7 +12,8 @@ class ElectionTimerTest {
     private static final NodeId LEADER = new NodeId("n2");
     private static final NodeId OTHER = new NodeId("n3");
 
-    private final ElectionTimer timer = new ElectionTimer(LogSettings.DEFAULT, new SplittableRandom(1), 0);
+    private final ElectionTimer timer =
+            new ElectionTimer(LogSettings.DEFAULT, new SplittableRandom(1), 0);
 
     @Test
     void presumedLeaderThatNamesAnotherIsBelievedAtOnce() {

@@ -13,6 +13,7 @@ import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
 import coterie.replication.api.Health;
 import coterie.replication.api.LagReport;
+import coterie.replication.api.ReadCheckReport;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.repair.ScrubStatus;
@@ -49,6 +50,8 @@ public record LocalReports(
 
     static final MemberReports.Topic<BucketNames> BUCKETS =
             new MemberReports.Topic<>("buckets", BucketNames.class);
+    static final MemberReports.Topic<ReadCheckReport> READ_CHECKS =
+            new MemberReports.Topic<>("read-checks", ReadCheckReport.class);
     static final MemberReports.Topic<WriteSample[]> SAMPLES =
             new MemberReports.Topic<>("samples", WriteSample[].class);
 
@@ -69,6 +72,7 @@ public record LocalReports(
         reports.register(SafetyReport.TOPIC, this::safety);
         reports.register(StorageReport.TOPIC, this::storage);
         reports.register(SAMPLES, () -> onWorker(() -> samples.get().toArray(WriteSample[]::new)));
+        reports.register(READ_CHECKS, this::readChecks);
         reports.register(BUCKETS, () -> fromDisk(this::buckets));
         vertx.setTimer(
                 WARM_UP_DELAY_MILLIS + ThreadLocalRandom.current().nextLong(WARM_UP_DELAY_MILLIS),
@@ -111,6 +115,13 @@ public record LocalReports(
                 buckets.ordinary().stream().limit(MAX_BUCKETS).toList(),
                 buckets.strong().stream().limit(MAX_BUCKETS).toList(),
                 Math.max(buckets.ordinary().size(), buckets.strong().size()) <= MAX_BUCKETS);
+    }
+
+    /** Ends on a worker, so that the report is not serialized on a shard. */
+    private CompletableFuture<ReadCheckReport> readChecks() {
+        CompletableFuture<ReadCheckReport> report = new CompletableFuture<>();
+        repairStatus.reportReadChecks(report::complete);
+        return report.thenCompose(counts -> onWorker(() -> counts));
     }
 
     private CompletableFuture<StorageReport> storage() {

@@ -1,6 +1,7 @@
 package coterie.http.admin;
 
 import coterie.replication.api.LagReport;
+import coterie.replication.api.ReadCheckReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
@@ -56,6 +57,9 @@ public interface RepairStatus {
 
     /** Reports the writes that replicas may lack. The listener is called once, on any thread. */
     void reportLag(Consumer<LagReport> listener);
+
+    /** Reports the recent read checks in the same way. */
+    void reportReadChecks(Consumer<ReadCheckReport> listener);
 
     /**
      * Reports the partitions that a change of n or w has yet to reach, by bucket, in the same way.

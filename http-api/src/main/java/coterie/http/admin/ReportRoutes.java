@@ -1,7 +1,5 @@
 package coterie.http.admin;
 
-import coterie.advice.Advice;
-import coterie.advice.FaultTolerance;
 import coterie.console.MemberReports;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.console.SafetyAssessment;
@@ -12,8 +10,6 @@ import coterie.http.document.BucketsDocument;
 import coterie.http.document.BucketsDocument.Bucket;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
-import coterie.http.edge.RequestTarget;
-import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
@@ -21,22 +17,20 @@ import coterie.replication.safety.ClusterSafety;
 import coterie.ring.NodeId;
 import io.vertx.core.WorkerExecutor;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the endpoints that aggregate reports from all members: safety, load, storage, bucket
- * names and advice.
+ * Handles the endpoints that aggregate reports from all members: safety, load, storage and bucket
+ * names.
  *
  * @param worker a single thread, so that aggregation never uses more than one core or delays the
  *     metrics; the request limit bounds its queue
@@ -53,25 +47,22 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
      * Gathers the members' reports, and responds with a document that is built from them on the
      * worker thread.
      */
-    private <T> void gatherAndRespond(
+    <T> void gatherAndRespond(
             HttpExchange exchange,
             MemberReports.Topic<T> topic,
             Function<SortedMap<NodeId, MemberResponse<T>>, Object> document) {
         reports.gather(
                 topic,
-                responses ->
-                        worker.executeBlocking(
-                                        () -> Json.bytes(document.apply(responses.get())), false)
-                                .onComplete(
-                                        bytes ->
-                                                exchange.runOnEventLoop(() ->
-                                                        exchange.end(
-                                                                200,
-                                                                HttpExchange.JSON_TYPE,
-                                                                bytes)),
-                                        failure ->
-                                                exchange.runOnEventLoop(
-                                                        () -> exchange.handleFailure(failure))));
+                responses -> respondFromWorker(exchange, () -> document.apply(responses.get())));
+    }
+
+    void respondFromWorker(HttpExchange exchange, Supplier<Object> document) {
+        worker.executeBlocking(() -> Json.bytes(document.get()), false)
+                .onComplete(
+                        bytes ->
+                                exchange.runOnEventLoop(
+                                        () -> exchange.end(200, HttpExchange.JSON_TYPE, bytes)),
+                        failure -> exchange.runOnEventLoop(() -> exchange.handleFailure(failure)));
     }
 
     public void safety(HttpExchange exchange) {
@@ -150,34 +141,5 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
                 bucket.strong()
                         ? null
                         : BucketRoutes.document(cluster.metadata().bucket(bucket.name())));
-    }
-
-    /** The default setting first, then those of the buckets that the caller may read. */
-    private List<FaultTolerance> settingsInUse(Credential caller) {
-        int members = cluster.eligibleOwnerCount();
-        Stream<BucketProperties> configured =
-                cluster.metadata().buckets().entrySet().stream()
-                        .filter(bucket -> caller.allows(Grant.Role.READ, bucket.getKey()))
-                        .map(Map.Entry::getValue);
-        return Stream.concat(Stream.of(BucketProperties.DEFAULT), configured)
-                .map(bucket -> FaultTolerance.of(bucket, members))
-                .toList();
-    }
-
-    public void advice(HttpExchange exchange, RequestTarget target) {
-        Advice.Goal goal = AdviceQuery.parseGoal(target, cluster);
-        Credential caller = exchange.telemetry().caller();
-        gatherAndRespond(
-                exchange,
-                LocalReports.SAMPLES,
-                responses ->
-                        Advice.of(
-                                goal,
-                                responses.values().stream()
-                                        .map(MemberResponse::report)
-                                        .filter(Objects::nonNull)
-                                        .flatMap(Arrays::stream)
-                                        .toList(),
-                                settingsInUse(caller)));
     }
 }

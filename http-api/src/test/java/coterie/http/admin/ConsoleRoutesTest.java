@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.api.Health;
+import coterie.replication.api.ReadCheckCount;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import java.io.ByteArrayInputStream;
@@ -156,6 +157,53 @@ class ConsoleRoutesTest {
     }
 
     @Test
+    void stalenessSumsTheMembersAndLeavesOutEarlierSettings() {
+        api.repair.readChecks =
+                List.of(
+                        new ReadCheckCount(
+                                new ReadCheckCount.Setting("b", 3, 2, 1, false), 500, 4, 1, 14),
+                        new ReadCheckCount(
+                                new ReadCheckCount.Setting("c", 3, 1, 1, false), 9, 9, 0, 1));
+
+        JsonNode staleness = api.request("GET", "/v1/cluster/staleness").json();
+
+        assertThat(staleness.get("rows"))
+                .hasToString(
+                        "[{\"bucket\":\"b\",\"n\":3,\"w\":2,\"r\":1,\"trial\":false,\"checked\":1000,"
+                                + "\"stale\":8,\"unknown\":2,\"atMostPercent\":1.9,\"oldestMissedMillis\":14}]");
+        assertThat(staleness.get("restarted")).hasToString("[\"c\"]");
+        assertThat(staleness.get("notReporting")).hasToString("[\"n3\"]");
+    }
+
+    @Test
+    void availabilityAddsTheNamedMembersToThoseThatAreDown() {
+        JsonNode now = api.request("GET", "/v1/cluster/availability").json();
+        JsonNode then = api.request("GET", "/v1/cluster/availability?without=n2").json();
+
+        assertThat(now.get("available").asBoolean()).isTrue();
+        assertThat(now.at("/warnings/0").asText())
+                .isEqualTo(
+                        "The failure of any one of n1, n2 would stop reads and writes: buckets with the default properties.");
+        assertThat(then.get("available").asBoolean()).isFalse();
+        assertThat(then.at("/keys/0/writes/stoppedPercent").asDouble()).isEqualTo(100);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'without=n1,n9', no member 'n9'",
+        "without=, no member ''",
+        "zone=z, no zone 'z'",
+        "region=r, no region 'r'"
+    })
+    void availabilityRejectsUnknownNames(String parameter, String detail) {
+        assertProblem(
+                api.request("GET", "/v1/cluster/availability?" + parameter),
+                400,
+                "bad-request",
+                detail);
+    }
+
+    @Test
     void adviceUsesSamplesOfAllReachableMembers() {
         JsonNode advice = api.request("GET", "/v1/advice?fresh=50&after=1s&reads=90.5&n=3").json();
 
@@ -173,7 +221,8 @@ class ConsoleRoutesTest {
         "reads=-1, 0 to 100",
         "after=5, such as 500ms",
         "after=61s, above 60s",
-        "n=x, a number"
+        "n=x, a number",
+        "bucket=a*, is not"
     })
     void invalidAdviceParameterIsRejectedWithAllowedValues(String parameter, String allowed) {
         assertProblem(

@@ -64,6 +64,11 @@ public interface ClusterView {
         return Health.HEALTHY;
     }
 
+    /** Whether this node lets fallbacks store writes. */
+    default boolean areHintsEnabled() {
+        return true;
+    }
+
     /** Whether a request that arrives now may have waited through a pause of this node. */
     default boolean mayHaveBacklog() {
         return false;

@@ -52,6 +52,7 @@ public final class Coordinator {
 
     private final HintWriter hintWriter;
     private final ForwardedRequests forwardedRequests;
+    private final ReadCheckLog readChecks;
 
     /**
      * @param replica the local replica
@@ -63,6 +64,7 @@ public final class Coordinator {
         this.prunedEntries = prunedEntries;
         this.hintWriter = new HintWriter(shard);
         this.forwardedRequests = new ForwardedRequests(shard);
+        this.readChecks = new ReadCheckLog(shard.environment()::nanos);
     }
 
     ShardContext shard() {
@@ -76,6 +78,10 @@ public final class Coordinator {
 
     public HintWriter hintWriter() {
         return hintWriter;
+    }
+
+    public ReadCheckLog readChecks() {
+        return readChecks;
     }
 
     PrunedContextEntries prunedEntries() {
@@ -124,15 +130,36 @@ public final class Coordinator {
         } else if (checkLease(shard, quorum, listener)
                 && shard.requestLimiter().admitOrReject(listener)) {
             QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), request.n());
+            Consumer<ReadOutcome> respond =
+                    withVisibleSiblings(
+                            bucket, shard.requestLimiter().releaseOnCompletion(listener));
+            if (drawsCheck(request, bucket)) {
+                ReadCheck check = new ReadCheck(shard, request, quorum, bucket, readChecks);
+                check.start(replica);
+                respond = respond.andThen(check::onResponse);
+            }
             read(
                     request,
                     request.overlapsWrites()
                             ? rules.forReplacingRead(quorum, request.r() != null)
                             : rules.forRead(quorum),
                     ReadPurpose.RETURN,
-                    withVisibleSiblings(
-                            bucket, shard.requestLimiter().releaseOnCompletion(listener)));
+                    respond);
         }
+    }
+
+    /**
+     * A check judges a read by its bucket's n and w. Sessions, which feeds use too, cannot choose a
+     * lower R.
+     */
+    private boolean drawsCheck(GetRequest request, BucketProperties bucket) {
+        int percent = shard.settings().readCheckPercent();
+        return percent > 0
+                && shard.environment().random().nextInt(100) < percent
+                && request.n() == null
+                && !request.overlapsWrites()
+                && request.kind() != Quorum.Kind.SESSION
+                && !bucket.quorumChange().isInProgress();
     }
 
     private int listSize(Quorum.@Nullable Kind requested, BucketProperties bucket) {

@@ -21,9 +21,12 @@ public final class ActiveOperations {
     /** The limit on concurrent read repairs, and separately on cluster-wide context reads. */
     private static final int MAX_READ_REPAIRS_OR_CONTEXT_READS = 256;
 
+    private static final int MAX_READ_CHECKS = 256;
+
     private final Set<Operation<?>> awaitingLateReplies = new LinkedHashSet<>();
     private final SendWindow readRepairLimiter = new SendWindow(MAX_READ_REPAIRS_OR_CONTEXT_READS);
     private final SendWindow contextReadLimiter = new SendWindow(MAX_READ_REPAIRS_OR_CONTEXT_READS);
+    private final SendWindow readCheckLimiter = new SendWindow(MAX_READ_CHECKS);
     private @Nullable Operation<?> first;
     private @Nullable Operation<?> last;
 
@@ -81,6 +84,11 @@ public final class ActiveOperations {
      */
     public SendWindow contextReadLimiter() {
         return contextReadLimiter;
+    }
+
+    /** Limits the read checks in flight. */
+    public SendWindow readCheckLimiter() {
+        return readCheckLimiter;
     }
 
     /** Notifies all operations, except those that end during the iteration. */

@@ -16,6 +16,7 @@ import coterie.storage.SiblingLimits;
  * @param backgroundBytesPerSecond each shard's budget for background work, or 0 to adapt it to
  *     client latency
  * @param ring the settings of ring leases and voters
+ * @param readCheckPercent the share of reads that are compared with all primaries
  */
 public record NodeSettings(
         SiblingLimits siblingLimits,
@@ -25,7 +26,8 @@ public record NodeSettings(
         HintSettings hints,
         RepairSettings repair,
         long backgroundBytesPerSecond,
-        RingSettings ring) {
+        RingSettings ring,
+        int readCheckPercent) {
 
     private static final long DEFAULT_MAX_RECORD_MEMORY_BYTES = 256L << 20;
 
@@ -42,7 +44,7 @@ public record NodeSettings(
                     RepairSettings.DEFAULT,
                     0);
 
-    /** Uses the default memory limit and ring settings. */
+    /** Uses the default memory limit and ring settings, and checks no reads. */
     public NodeSettings(
             SiblingLimits siblingLimits,
             long probeIntervalNanos,
@@ -58,6 +60,7 @@ public record NodeSettings(
                 hints,
                 repair,
                 backgroundBytesPerSecond,
-                RingSettings.DEFAULT);
+                RingSettings.DEFAULT,
+                0);
     }
 }

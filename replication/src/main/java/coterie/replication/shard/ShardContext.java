@@ -1,6 +1,8 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.Freshness;
+import coterie.replication.api.GetRequest;
 import coterie.replication.api.Health;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.StrongOutcome;
@@ -180,6 +182,10 @@ public final class ShardContext {
 
     public void recordEvent(Event event) {
         dependencies.events().recordEvent(event);
+    }
+
+    public void recordReadCheck(GetRequest read, Freshness freshness) {
+        dependencies.events().recordReadCheck(read, freshness);
     }
 
     public void reply(NodeId to, PeerReply reply) {

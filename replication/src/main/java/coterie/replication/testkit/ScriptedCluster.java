@@ -14,6 +14,7 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
+import coterie.replication.shard.RingSettings;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.strong.StrongShard;
 import coterie.replication.transport.message.Message;
@@ -85,6 +86,7 @@ public final class ScriptedCluster {
             StorageSettings.defaults(1).withReserveBytes(0).withMaxHintBytes(1 << 20);
     private ClusterMetadata metadata;
     private boolean hasLeader = true;
+    private int readCheckPercent;
 
     /** Creates and starts the nodes, which are named n1, n2 and so on. */
     public ScriptedCluster(int nodes, int partitions) {
@@ -150,9 +152,12 @@ public final class ScriptedCluster {
                             NodeSettings.DEFAULT.siblingLimits(),
                             NodeSettings.DEFAULT.probeIntervalNanos(),
                             NodeSettings.DEFAULT.maxRequestsInFlight(),
+                            NodeSettings.DEFAULT.maxRecordMemoryBytes(),
                             HintSettings.DEFAULT,
                             new RepairSettings(hasAntiEntropy, 3_600_000, TOMBSTONE_MIN_AGE_MILLIS),
-                            budgetBytesPerSecond);
+                            budgetBytesPerSecond,
+                            RingSettings.DEFAULT,
+                            readCheckPercent);
             node =
                     new Node(
                             self,
@@ -198,6 +203,11 @@ public final class ScriptedCluster {
         } catch (MalformedException malformed) {
             throw new IllegalStateException(malformed);
         }
+    }
+
+    /** Applies to the nodes that start afterwards. */
+    public void checkAllReads() {
+        readCheckPercent = 100;
     }
 
     /** Starts a node on its existing disk, or on an empty one. */

@@ -368,6 +368,14 @@ final class KeyHistory {
         knownWrites.set(write.index());
     }
 
+    /** Whether one of the writes supersedes the one with this dot. */
+    boolean isSupersededByAny(Dot dot, BitSet indices) {
+        Write write = byDot.get(dot);
+        return write != null
+                && indices.stream()
+                        .anyMatch(index -> writes.get(index).causalPast().get(write.index()));
+    }
+
     String describe(BitSet indices) {
         return indices.stream()
                 .mapToObj(index -> writes.get(index).toString())

@@ -1,11 +1,15 @@
 package coterie.simulator.cluster;
 
+import coterie.replication.api.Freshness;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.ReadOutcome;
 import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Change;
 import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
+import java.util.function.Consumer;
 
 /** Observes the messages, storage operations and events of the nodes in a run, as they happen. */
 interface NodeObserver {
@@ -27,6 +31,19 @@ interface NodeObserver {
 
     /** An update of a node's engine has ended. */
     default void onCompleted(NodeId node, Key key, UpdateOutcome outcome) {}
+
+    /** Whether the nodes check every read, or none. Checks change the course of a run. */
+    default boolean wantsReadChecks() {
+        return false;
+    }
+
+    /** A client sends a read. The returned listener gets its outcome. */
+    default Consumer<ReadOutcome> onClientRead(
+            SimulatedCluster cluster, NodeId node, GetRequest read) {
+        return _ -> {};
+    }
+
+    default void onReadChecked(GetRequest read, Freshness freshness) {}
 
     /** A node has recorded an event. */
     default void onEvent(NodeId node, Event event) {}

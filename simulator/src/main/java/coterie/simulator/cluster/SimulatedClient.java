@@ -3,6 +3,7 @@ package coterie.simulator.cluster;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
+import coterie.replication.api.ReadOutcome;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.version.CausalContext;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,6 +113,8 @@ final class SimulatedClient {
                 checker.beginRead(process, key, quorum, minContext, timeout, name);
         GetRequest request =
                 new GetRequest(key, minContext, quorum.n(), quorum.count(), quorum.kind(), timeout);
+        Consumer<ReadOutcome> observer =
+                cluster.observer().onClientRead(cluster, process.self(), request);
         process.node()
                 .ordinaryKeys()
                 .get(
@@ -118,6 +122,7 @@ final class SimulatedClient {
                         pendingRead
                                 .request()
                                 .withResponseChecks(outcome -> {
+                                    observer.accept(outcome);
                                     CausalContext context = pendingRead.check(outcome);
                                     rememberContext(key, context);
                                     iteration.end();

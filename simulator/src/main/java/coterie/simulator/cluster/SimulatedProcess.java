@@ -2,9 +2,13 @@ package coterie.simulator.cluster;
 
 import coterie.replication.Node;
 import coterie.replication.RemovalGuard;
+import coterie.replication.api.Freshness;
+import coterie.replication.api.GetRequest;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.rollback.RollbackInputs;
+import coterie.replication.shard.Event;
+import coterie.replication.shard.EventListener;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.shard.RingSettings;
@@ -74,7 +78,8 @@ final class SimulatedProcess {
                         cluster.scenario().repairConfig().repair(),
                         cluster.scenario().repairConfig().budgetBytesPerSecond(),
                         new RingSettings(
-                                leaseNanos(), Math.max(3, cluster.scenario().churn().maxVoters())));
+                                leaseNanos(), Math.max(3, cluster.scenario().churn().maxVoters())),
+                        cluster.observer().wantsReadChecks() ? 100 : 0);
         this.metadataLog = openMetadataLog(shardDependencies.getFirst(), random);
         SimulatedMetadataLog simulatedLog = metadataLog;
         ClusterMetadata metadata =
@@ -185,7 +190,20 @@ final class SimulatedProcess {
         ObservedEngine observed =
                 new ObservedEngine(cluster, mailbox, openedShard.engine(), faults, random.split());
         return new ShardDependencies(
-                mailbox, environment, observed, event -> cluster.recordEvent(self(), event));
+                mailbox,
+                environment,
+                observed,
+                new EventListener() {
+                    @Override
+                    public void recordEvent(Event event) {
+                        cluster.recordEvent(self(), event);
+                    }
+
+                    @Override
+                    public void recordReadCheck(GetRequest read, Freshness freshness) {
+                        cluster.observer().onReadChecked(read, freshness);
+                    }
+                });
     }
 
     /**

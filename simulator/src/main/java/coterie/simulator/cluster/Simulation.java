@@ -55,10 +55,14 @@ public final class Simulation {
     private final List<SimulatedClient> clients = new ArrayList<>();
 
     private Simulation(Scenario scenario, TraceListener listener) {
+        this(scenario, listener, NodeObserver.NONE);
+    }
+
+    private Simulation(Scenario scenario, TraceListener listener, NodeObserver observer) {
         SplittableRandom random = new SplittableRandom(scenario.seed() ^ 0x5117_C0DEL);
         this.trace = new TraceHash(listener);
         this.scheduler = new TracedScheduler(trace);
-        this.cluster = new SimulatedCluster(scenario, scheduler, random.split(), NodeObserver.NONE);
+        this.cluster = new SimulatedCluster(scenario, scheduler, random.split(), observer);
         this.nemesis = new Nemesis(cluster, random.split());
         this.healing = new HealingPhase(cluster, random.split());
         for (int i = 0; i < scenario.clients(); i++) {
@@ -112,6 +116,10 @@ public final class Simulation {
     /** Runs the scenario, and reports every event to the listener. */
     public static Result run(Scenario scenario, TraceListener listener) {
         return new Simulation(scenario, listener).run(_ -> {}, true);
+    }
+
+    static Result observe(Scenario scenario, NodeObserver observer) {
+        return new Simulation(scenario, (_, _, _) -> {}, observer).run(_ -> {}, true);
     }
 
     /** Runs the scenario with scripted ring changes and failures. */

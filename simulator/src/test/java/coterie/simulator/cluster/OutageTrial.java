@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Node;
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.quorum.Outage;
 import coterie.replication.testkit.VersionPlan;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -47,6 +49,13 @@ final class OutageTrial implements Interceptor {
                     SteadyLoad.Type.OVERWRITE,
                     SteadyLoad.Type.DELETE,
                     SteadyLoad.Type.INCREMENT);
+
+    private static final List<SteadyLoad.Type> FORECAST_TYPES =
+            List.of(
+                    SteadyLoad.Type.GET,
+                    SteadyLoad.Type.PUT,
+                    SteadyLoad.Type.OVERWRITE,
+                    SteadyLoad.Type.DELETE);
 
     enum Situation {
         HEALTHY("healthy", 0),
@@ -130,13 +139,38 @@ final class OutageTrial implements Interceptor {
         advance(SteadyLoad.TIMEOUT_NANOS / MILLIS);
         assertThat(load.failedPreparations()).isEmpty();
 
+        List<NodeId> voters =
+                cluster.machine(cluster.nodes().getFirst()).process().node().metadataLog().voters();
         beginSituation(settings);
+        Outage outage = forecast(voters);
         Map<Row, List<Sample>> samples = new LinkedHashMap<>();
         requests.forEach((row, each) -> samples.put(row, send(each)));
         advance(2 * SteadyLoad.TIMEOUT_NANOS / MILLIS);
         requests.forEach((row, each) -> assertThat(samples.get(row)).hasSameSizeAs(each));
         assertThat(cluster.violations().toList()).isEmpty();
+        samples.forEach((row, each) -> each.forEach(sample -> checkForecast(outage, row, sample)));
         return samples;
+    }
+
+    /** Every cell of the table must also be what {@code status --without} predicts. */
+    private Outage forecast(List<NodeId> voters) {
+        Node node = cluster.machine(healthyNodes().getFirst()).process().node();
+        return new Outage(node.metadata(), voters, true).without(faulty);
+    }
+
+    private void checkForecast(Outage outage, Row row, Sample sample) {
+        Key key = sample.request().key();
+        BucketProperties bucket = outage.metadata().bucket(key.bucket());
+        SteadyLoad.Type type = sample.request().type();
+        if (row.setting.kind() != Quorum.Kind.SESSION && FORECAST_TYPES.contains(type)) {
+            Outage.Obstacle obstacle =
+                    type == SteadyLoad.Type.GET
+                            ? outage.toRead(bucket, cluster.partitioner().of(key))
+                            : outage.toWrite(bucket, cluster.partitioner().of(key));
+            assertThat(sample.outcome() instanceof Failure)
+                    .as("%s, %s: %s was forecast for %s", situation, row, obstacle, sample)
+                    .isEqualTo(obstacle != null);
+        }
     }
 
     private void beginSituation(List<Setting> settings) {

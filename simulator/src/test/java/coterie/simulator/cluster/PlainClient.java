@@ -20,7 +20,6 @@ import coterie.replication.scan.PrefixDelete;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
-import coterie.ring.Target;
 import coterie.simulator.cluster.PlainOracle.Check;
 import coterie.simulator.cluster.PlainOracle.Violated;
 import coterie.simulator.cluster.PlainRequest.Setting;
@@ -477,7 +476,10 @@ final class PlainClient {
                             key,
                             "range read",
                             new Response(response.request(), read == null ? "absent" : read));
-                    oracle.checkRangeRead(key, response.request(), read == null ? Siblings.NONE : read.siblings());
+                    oracle.checkRangeRead(
+                            key,
+                            response.request(),
+                            read == null ? Siblings.NONE : read.siblings());
                 }
             }
         }

@@ -235,8 +235,12 @@ final class PlainLosses {
 
     /** An acceptance begins an epoch. A node reports the range until it has learned of that. */
     Losses reportedByCurrentNodes() {
-        return reportedBy(
-                process -> process.node().metadata().membership().epoch().equals(timeline.metadata().membership().epoch()));
+        return reportedBy(process ->
+                process.node()
+                        .metadata()
+                        .membership()
+                        .epoch()
+                        .equals(timeline.metadata().membership().epoch()));
     }
 
     private Losses reportedBy(Predicate<SimulatedProcess> isAsked) {

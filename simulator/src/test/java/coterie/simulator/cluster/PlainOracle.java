@@ -1,6 +1,5 @@
 package coterie.simulator.cluster;
 
-import coterie.ring.Target;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.Failure;
@@ -17,6 +16,7 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
+import coterie.ring.Target;
 import coterie.simulator.cluster.PlainRequest.Setting;
 import coterie.simulator.cluster.PlainWrite.Intent;
 import coterie.storage.map.MapView;
@@ -182,7 +182,8 @@ final class PlainOracle {
                         .map(setting -> new Setting(setting.n(), setting.n(), setting.w()))
                         .toList(),
                 found,
-                false, false);
+                false,
+                false);
     }
 
     private void checkRead(
@@ -190,7 +191,8 @@ final class PlainOracle {
             PlainRequest request,
             List<Setting> settings,
             Siblings found,
-            boolean usedFallback, boolean isPartial) {
+            boolean usedFallback,
+            boolean isPartial) {
         checkOneAttempt(key, found);
         boolean isSloppy = request.mayBeSloppy();
         boolean isChanging =
@@ -203,7 +205,8 @@ final class PlainOracle {
                         usedFallback
                                 || request.isOutdated()
                                 || write.hasLostCopy()
-                                || (isChanging && (mayHaveGivenUp || write.mayBeOutOfReach(request)));
+                                || (isChanging
+                                        && (mayHaveGivenUp || write.mayBeOutOfReach(request)));
         Predicate<PlainWrite> overlaps =
                 write ->
                         !request.hasMissedLowerW()
@@ -290,7 +293,9 @@ final class PlainOracle {
     /** A delayed message is a surviving older copy. If it is a delete, the key is absent again. */
     private boolean mayHaveDelayedDelete(Key key) {
         return writes(key).stream()
-                .anyMatch(write -> write.is(PlainWrite.Kind.DELETE) && losses.wasHitDuringDelivery(key, write));
+                .anyMatch(write ->
+                        write.is(PlainWrite.Kind.DELETE)
+                                && losses.wasHitDuringDelivery(key, write));
     }
 
     private boolean mustExist(Key key, Predicate<PlainWrite> seen) {
@@ -317,7 +322,8 @@ final class PlainOracle {
         Siblings found = outcome instanceof ReadOutcome.Read read ? read.siblings() : Siblings.NONE;
         // A delayed message is a surviving copy, and like a stale replica it may lack later writes.
         boolean mayBeOlderCopy =
-                found.isAbsent() ? mayHaveDelayedDelete(key)
+                found.isAbsent()
+                        ? mayHaveDelayedDelete(key)
                         : writes(key).stream()
                                 .anyMatch(write -> losses.wasHitDuringDelivery(key, write));
         Predicate<PlainWrite> seen =

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -264,15 +265,15 @@ class ConsoleTest extends ConsoleFixture {
     void advisorRecommendsQuorumsAfterWritesAndLoadViewShowsTraffic() throws IOException {
         open("advisor");
         browser.press("Make 400 trial writes");
-        browser.awaitText("is the fastest.*R = 1, W = 1 .*% and .*%, from \\d+");
+        browser.awaitText("is the cheapest.*R = 1, W = 1 .*% and .*%, from \\d+");
         browser.assertAccessible("advisor");
 
         browser.type("Required fresh reads (%)", "100");
         browser.press("Advise");
-        browser.awaitText("R = 2, W = 2 is recommended.*fastest none");
+        browser.awaitText("R = 2, W = 2 is recommended.*--quorum strict.*cheapest none if strict");
         browser.type("Required fresh reads (%)", "0");
         browser.press("Advise");
-        browser.awaitText("R = 1, W = 1 is the fastest [^.]*, but it tolerates fewer failures");
+        browser.awaitText("R = 1, W = 1 is the cheapest [^.]*, but it tolerates fewer failures");
 
         assertThat(cluster.run(2, "advise", "--fresh", "1", "--after", "1s").assertSuccess())
                 .startsWith("R=1 W=2 is recommended")
@@ -281,6 +282,17 @@ class ConsoleTest extends ConsoleFixture {
                 .containsPattern(
                         "writes; but it tolerates fewer failures than the current N=3 R=2 W=2")
                 .containsPattern("\n3 +3 +0.0 ");
+
+        cluster.run(0, "bucket", "prices", "--w", "3", "--quorum", "strict").assertSuccess();
+        browser.type("Bucket (optional)", "prices");
+        browser.press("Advise");
+        browser.awaitText(
+                "coterie bucket prices --r 1 --w quorum --quorum strict.*How stale are real reads");
+        browser.assertAccessible("advisor");
+        browser.press("Safety");
+        browser.awaitText("would stop writes: the bucket 'prices'");
+        cluster.api(0).request("DELETE", "/v1/buckets/prices", Map.of(), null).requireSuccess();
+        cluster.awaitSafe();
 
         browser.press("Load");
         PartitionableCluster.await(

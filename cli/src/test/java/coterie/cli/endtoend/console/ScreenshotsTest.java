@@ -69,6 +69,7 @@ class ScreenshotsTest {
                         Main.class.getName(),
                         "dev",
                         "--nodes=" + NODES,
+                        "--reads.check-percent=100",
                         "--http-port=" + ports.getFirst(),
                         "--data=" + directory.resolve("data")));
         Process dev =
@@ -182,7 +183,11 @@ class ScreenshotsTest {
         browser.saveDocsScreenshot("load");
 
         browser.press("Advisor");
-        browser.awaitText("is the fastest");
+        browser.awaitText("is the cheapest");
+        browser.type("Bucket (optional)", "cities");
+        browser.type("Required fresh reads (%)", "99.5");
+        browser.press("Advise");
+        browser.awaitText("coterie bucket cities");
         browser.saveDocsScreenshot("advisor");
     }
 

@@ -1,0 +1,43 @@
+// How stale the checked reads were, as /v1/cluster/staleness reports it.
+/** @import {Staleness} from "./types.js" */
+import { card, note, table } from "./dom.js";
+import { formatNumber } from "./words.js";
+
+/** The name of the row for the buckets that have found no room. */
+const OTHER = "*";
+
+/** @param {?number} millis */
+function formatAge(millis) {
+  if (millis === null) return "";
+  return millis < 10_000 ? `${millis} ms` : `${Math.floor(millis / 1000)} s`;
+}
+
+/** @param {string} text @param {string[]} names */
+const namesNote = (text, names) => names.length > 0 && note(`${text}: ${names.join(", ")}.`);
+
+/** @param {Staleness} staleness */
+export function stalenessCard({ minutes, checkPercents, rows, notReporting, paused, restarted, regional }) {
+  const cells = rows.map((row) => [
+    row.bucket === OTHER ? "Other buckets" : `${row.bucket}, R = ${row.r} ${row.trial ? "(trial)" : "(as sent)"}`,
+    row.bucket === OTHER ? "" : row.w,
+    row.checked,
+    row.stale,
+    row.unknown,
+    `${formatNumber(row.atMostPercent)} %`,
+    formatAge(row.oldestMissedMillis),
+  ]);
+  return card(
+    "How stale are real reads?",
+    rows.length > 0
+      ? table("Staleness", ["Reads", "W", "Checked", "Stale", "Unknown", "At most", "Oldest missed write"], cells)
+      : note("No read has been checked."),
+    note(
+      `The nodes have compared ${checkPercents.join(" % or ")} % of the reads of the last ${minutes} minutes with all primaries. `,
+      "A trial shows what the same reads would have returned with another R.",
+      regional && " Sloppy and local reads are compared only within their region.",
+    ),
+    namesNote("Not reporting, because they are down or older", notReporting),
+    namesNote("Not checked while their N or W changes", paused),
+    namesNote("Counted since their N or W has changed", restarted),
+  );
+}

@@ -1,0 +1,242 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import coterie.ring.Ring;
+import coterie.ring.Target;
+import coterie.ring.Topology;
+import coterie.storage.StoredRecord;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Predicts which requests succeed while certain nodes are down, and all others are healthy. It is a
+ * pure function, which counts with the requests' own {@link QuorumRules} and {@link Round}.
+ *
+ * <p>A request uses its bucket's properties, and goes to a running node that owns partitions. With
+ * several regions, it must succeed in each that has such a node. A partial result is a success.
+ */
+public final class Outage {
+
+    /** Why a request does not succeed. */
+    public enum Obstacle {
+        /** Without a majority of the voters, ring leases expire. */
+        NO_VOTER_MAJORITY,
+        TOO_FEW_PRIMARIES,
+        /** Primaries and fallbacks together are too few. */
+        TOO_FEW_NODES,
+        /** A sloppy read may get a response, but only from nodes that never had the key. */
+        NO_PRIMARY
+    }
+
+    /** A kind of request, such as the reads of one bucket. */
+    @FunctionalInterface
+    public interface Request {
+        @Nullable Obstacle obstacleIn(Outage outage, PartitionId partition);
+    }
+
+    private final ClusterMetadata metadata;
+    private final Topology topology;
+    private final List<NodeId> voters;
+    private final boolean hasHints;
+    private final Set<NodeId> down;
+    private final List<String> runningRegions;
+
+    /** Creates the outage in which all nodes run. */
+    public Outage(ClusterMetadata metadata, List<NodeId> voters, boolean hasHints) {
+        this(metadata, voters, hasHints, new TreeSet<>());
+    }
+
+    private Outage(
+            ClusterMetadata metadata, List<NodeId> voters, boolean hasHints, Set<NodeId> down) {
+        this.metadata = metadata;
+        this.topology = metadata.membership().topology();
+        this.voters = voters;
+        this.hasHints = hasHints;
+        this.down = down;
+        List<String> running =
+                ring().regions().stream()
+                        .filter(region ->
+                                ring().members(region).stream()
+                                        .anyMatch(member ->
+                                                member.canOwnPartitions() && isUp(member.id())))
+                        .toList();
+        this.runningRegions = running.isEmpty() ? ring().regions() : running;
+    }
+
+    /** Returns the outage in which these nodes are down as well. */
+    public Outage without(Collection<NodeId> nodes) {
+        Set<NodeId> all = new TreeSet<>(down);
+        all.addAll(nodes);
+        return new Outage(metadata, voters, hasHints, all);
+    }
+
+    public ClusterMetadata metadata() {
+        return metadata;
+    }
+
+    public Ring ring() {
+        return topology.readRing();
+    }
+
+    public List<NodeId> voters() {
+        return voters;
+    }
+
+    public boolean isUp(NodeId node) {
+        return !down.contains(node);
+    }
+
+    /** A cluster whose metadata never changes has no voters, and needs none. */
+    private boolean hasVoterMajority() {
+        return voters.isEmpty() || 2 * voters.stream().filter(this::isUp).count() > voters.size();
+    }
+
+    /** The running nodes whose failure alone would stop the request where it succeeds now. */
+    public SortedSet<NodeId> singlePointsOfFailure(Request request) {
+        SortedSet<NodeId> found = new TreeSet<>();
+        Map<NodeId, Outage> outages = new TreeMap<>();
+        for (PartitionId partition : ring().partitioner().all()) {
+            if (request.obstacleIn(this, partition) != null) {
+                continue;
+            }
+            // While all possible primaries run, only they and the voters matter.
+            List<NodeId> replicas =
+                    topology.writeReplicas(partition, StoredRecord.MAX_REPLICA_COUNT);
+            Set<NodeId> candidates = new TreeSet<>(voters);
+            candidates.addAll(
+                    replicas.stream().allMatch(this::isUp)
+                            ? replicas
+                            : metadata.membership().states().keySet());
+            for (NodeId node : candidates) {
+                Outage worse = outages.computeIfAbsent(node, _ -> without(List.of(node)));
+                if (!found.contains(node) && request.obstacleIn(worse, partition) != null) {
+                    found.add(node);
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Returns null if reads of the partition succeed. */
+    public @Nullable Obstacle toRead(BucketProperties bucket, PartitionId partition) {
+        return firstObstacle(bucket, partition, true);
+    }
+
+    /** Returns null if puts, overwrites and deletes in the partition succeed. */
+    public @Nullable Obstacle toWrite(BucketProperties bucket, PartitionId partition) {
+        return firstObstacle(bucket, partition, false);
+    }
+
+    /** For a cluster that already uses strong keys. They need no lease. */
+    public @Nullable Obstacle toUseStrongKeys(PartitionId partition) {
+        int n = metadata.strong().replicaCount();
+        QuorumSpec majority = new QuorumSpec(n, ReplicaCount.Symbolic.QUORUM, Quorum.Kind.STRICT);
+        return toMeet(majority, topology.writePreferenceLists(partition, n), _ -> false);
+    }
+
+    private @Nullable Obstacle firstObstacle(
+            BucketProperties bucket, PartitionId partition, boolean isRead) {
+        boolean needsLease =
+                bucket.kind() != Quorum.Kind.SLOPPY
+                        && (bucket.kind() != Quorum.Kind.LOCAL || !ring().hasSeveralRegions());
+        if (needsLease && !hasVoterMajority()) {
+            return Obstacle.NO_VOTER_MAJORITY;
+        }
+        for (String region : runningRegions) {
+            Obstacle obstacle =
+                    isRead ? toRead(bucket, partition, region) : toWrite(bucket, partition, region);
+            if (obstacle != null) {
+                return obstacle;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Obstacle toRead(
+            BucketProperties bucket, PartitionId partition, String region) {
+        QuorumRules rules = rules(bucket, region);
+        QuorumSpec quorum = rules.forRead(ownQuorum(rules, bucket.r()));
+        PreferenceList list = writeLists(partition, quorum.n(), quorum, region).getFirst();
+        Obstacle obstacle = toMeet(quorum, List.of(list), _ -> true);
+        if (obstacle != null) {
+            return obstacle;
+        }
+        if (quorum.resolve(rules.memberCount()).isStrictMajority()) {
+            // Such a read writes its result back, in both rings of a ring change.
+            return toMeet(
+                    quorum.forWriteBack(),
+                    writeLists(partition, quorum.n(), quorum, region),
+                    _ -> false);
+        }
+        return list.primaries().stream().anyMatch(this::isUp) ? null : Obstacle.NO_PRIMARY;
+    }
+
+    private @Nullable Obstacle toWrite(
+            BucketProperties bucket, PartitionId partition, String region) {
+        QuorumRules rules = rules(bucket, region);
+        QuorumSpec quorum = rules.forWrite(ownQuorum(rules, bucket.w()));
+        return toMeet(
+                quorum,
+                writeLists(partition, quorum.primaryCount(), quorum, region),
+                node -> hasHints && topology.isActiveInAllRings(node));
+    }
+
+    private QuorumRules rules(BucketProperties bucket, String region) {
+        int size =
+                bucket.kind().usesLocalList()
+                        ? ring().localListSize(region)
+                        : ring().nonStandbyCount();
+        return new QuorumRules(bucket, size, metadata.supports(ClusterVersion.V0_7), false);
+    }
+
+    private static QuorumSpec ownQuorum(QuorumRules rules, ReplicaCount count) {
+        return Objects.requireNonNull(
+                QuorumSpec.fromRequest(
+                        null, null, null, count, rules.bucket(), rules.memberCount()));
+    }
+
+    /** The list of the ring that serves reads comes first. */
+    private List<PreferenceList> writeLists(
+            PartitionId partition, int n, QuorumSpec quorum, String region) {
+        return quorum.kind().usesLocalList()
+                ? topology.localWritePreferenceLists(partition, n, region)
+                : topology.writePreferenceLists(partition, n);
+    }
+
+    private @Nullable Obstacle toMeet(
+            QuorumSpec quorum, List<PreferenceList> lists, Predicate<NodeId> mayBeFallback) {
+        Round round = Round.of(lists, quorum);
+        for (NodeId primary : round.primaries()) {
+            round.setState(
+                    Target.primary(primary),
+                    isUp(primary) ? ReplicaState.OK : ReplicaState.UNREACHABLE);
+        }
+        for (NodeId primary : round.primariesNeedingFallback()) {
+            Target fallback = round.nextFallbackFor(primary, mayBeFallback.and(this::isUp));
+            if (fallback != null) {
+                round.setState(fallback, ReplicaState.OK);
+            }
+        }
+        if (round.progress() == QuorumProgress.MET) {
+            return null;
+        }
+        return quorum.isSloppy() ? Obstacle.TOO_FEW_NODES : Obstacle.TOO_FEW_PRIMARIES;
+    }
+}

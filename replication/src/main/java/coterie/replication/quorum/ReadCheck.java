@@ -1,0 +1,228 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Freshness;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReadCheckCount;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.quorum.replica.Replica;
+import coterie.replication.shard.Operation;
+import coterie.replication.shard.SendWindow;
+import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.ring.Epoch;
+import coterie.ring.NodeId;
+import coterie.ring.Target;
+import coterie.storage.version.DivergedException;
+import coterie.storage.version.Siblings;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Queries all primaries beside a client's read, and counts whether that read was stale, and whether
+ * it would have been with a lower R. It never affects the response, and repairs nothing.
+ */
+final class ReadCheck extends Operation<Void> {
+
+    private static final long TIMEOUT_NANOS = 500_000_000L;
+
+    private final GetRequest request;
+    private final QuorumSpec quorum;
+    private final BucketProperties bucket;
+    private final ReadCheckLog log;
+    private final long startMillis;
+    private final Epoch epoch;
+
+    /** The verified replies, or null, in the order in which a read would ask for them. */
+    private final Map<NodeId, @Nullable Siblings> records = new LinkedHashMap<>();
+
+    private final Set<NodeId> awaited = new TreeSet<>();
+    private long recordBytes;
+    private boolean holdsWindow;
+
+    /** Judges the read, once it has responded. */
+    private @Nullable Runnable judgement;
+
+    ReadCheck(
+            ShardContext shard,
+            GetRequest request,
+            QuorumSpec quorum,
+            BucketProperties bucket,
+            ReadCheckLog log) {
+        super(shard, TIMEOUT_NANOS, _ -> {});
+        this.request = request;
+        this.quorum = quorum;
+        this.bucket = bucket;
+        this.log = log;
+        this.startMillis = shard.environment().wallMillis();
+        this.epoch = shard.epoch();
+    }
+
+    /**
+     * Under overload the primaries stay silent, so that skipping checks cannot improve the figure.
+     */
+    void start(Replica replica) {
+        if (window().isFull()) {
+            endWithoutResult();
+            return;
+        }
+        window().acquire(0);
+        holdsWindow = true;
+        armDeadline();
+        List<NodeId> primaries = shard().peers().rank(primaries());
+        primaries.forEach(node -> records.put(node, null));
+        awaited.addAll(primaries);
+        int n = primaries.size();
+        int r = quorum.resolve(n).required();
+        for (NodeId node : primaries) {
+            if (node.equals(shard().self())) {
+                replica.read(read(0, n, r), reply -> onReply(node, reply));
+            } else if (shard().isResponsive(node) && !shard().environment().isCongested(node)) {
+                call(
+                        node,
+                        id -> read(id, n, r),
+                        reply -> onReply(node, reply),
+                        _ -> stopAwaiting(node));
+            } else {
+                stopAwaiting(node);
+            }
+        }
+    }
+
+    private PeerRequest.Read read(long id, int n, int r) {
+        return new PeerRequest.Read(id, epoch, request.key(), n, r, false);
+    }
+
+    private List<NodeId> primaries() {
+        return shard().placement().readList(request.key(), quorum).primaries();
+    }
+
+    private SendWindow window() {
+        return shard().activeOperations().readCheckLimiter();
+    }
+
+    private void onReply(NodeId from, PeerReply.ReadReply reply) {
+        if (hasEnded()) {
+            return;
+        }
+        if (reply.verified() && !reply.isLost() && !reply.isUndecided()) {
+            records.put(from, reply.record().siblings());
+            recordBytes += reply.record().siblings().heapBytes();
+            reserveMemory(recordBytes);
+        }
+        if (hasMemoryToAwaitLateReplies()) {
+            stopAwaiting(from);
+        } else {
+            records.clear();
+            endWithoutResult();
+        }
+    }
+
+    private void stopAwaiting(NodeId node) {
+        awaited.remove(node);
+        if (awaited.isEmpty()) {
+            endWithoutResult();
+        }
+    }
+
+    @Override
+    protected void onDeadline() {
+        endWithoutResult();
+    }
+
+    @Override
+    protected void onRingChanged() {
+        endWithoutResult();
+    }
+
+    @Override
+    protected void onEnded() {
+        if (holdsWindow) {
+            window().release(0);
+        }
+        if (judgement != null) {
+            judgement.run();
+        }
+    }
+
+    /**
+     * Takes the read's outcome, with its whole merged record. A read that has failed is not
+     * counted.
+     */
+    void onResponse(ReadOutcome outcome) {
+        if (!(outcome instanceof ReadOutcome.Read read)) {
+            endWithoutResult();
+            return;
+        }
+        if (!epoch.equals(shard().epoch())) {
+            // The read has begun anew, with other primaries.
+            records.clear();
+            endWithoutResult();
+        }
+        List<NodeId> primaries = primaries();
+        if (hasEnded()) {
+            judge(read, primaries);
+        } else {
+            judgement = () -> judge(read, primaries);
+        }
+    }
+
+    private void judge(ReadOutcome.Read read, List<NodeId> primaries) {
+        int n = primaries.size();
+        int w = bucket.w().cappedAt(n).resolve(n);
+        int r = read.receipt().required();
+        FreshnessRule rule =
+                new FreshnessRule(
+                        w,
+                        bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS,
+                        startMillis,
+                        shard().expiryCutoffMillis());
+        List<NodeId> unused = new ArrayList<>(primaries);
+        for (Target target : read.receipt().replicas()) {
+            // A sloppy read may have used a replica that has lost writes.
+            if (!quorum.isSloppy() || records.get(target.node()) != null) {
+                unused.remove(target.node());
+            }
+        }
+        List<Siblings> others = unused.stream().map(records::get).filter(Objects::nonNull).toList();
+        Freshness freshness =
+                rule.judge(
+                        read.siblings(),
+                        others,
+                        unused.size() - others.size(),
+                        !quorum.isSloppy() && r + w > n);
+        shard().recordReadCheck(request, freshness);
+        String name = request.key().bucket();
+        log.add(new ReadCheckCount.Setting(name, n, w, r, false), freshness);
+        for (int trialR = 1; trialR + w <= n; trialR++) {
+            if (trialR != r) {
+                log.add(
+                        new ReadCheckCount.Setting(name, n, w, trialR, true),
+                        trial(rule, trialR, n));
+            }
+        }
+    }
+
+    /** Judges the read that would have used the first {@code r} primaries. */
+    private Freshness trial(FreshnessRule rule, int r, int n) {
+        List<Siblings> replies = records.values().stream().filter(Objects::nonNull).toList();
+        if (replies.size() < r) {
+            return Freshness.UNKNOWN;
+        }
+        try {
+            Siblings result = replies.stream().limit(r).reduce(Siblings::merge).orElseThrow();
+            return rule.judge(
+                    result, replies.subList(r, replies.size()), n - replies.size(), false);
+        } catch (DivergedException _) {
+            return Freshness.UNKNOWN;
+        }
+    }
+}
