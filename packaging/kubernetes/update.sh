@@ -6,13 +6,18 @@ name=${STATEFULSET:-coterie}
 pod_fields='{.metadata.name} {.metadata.labels.controller-revision-hash} {.status.conditions[?(@.type=="Ready")].status}'
 set_fields='{.metadata.generation}:{.status.observedGeneration}:{.status.updateRevision}'
 # Runs in a pod, whose image may be too old to have pod.sh, or --wait-safe: that is a usage error, with status 2.
-await_safe='ca=$(cat "${TMPDIR:-/tmp}/coterie-ca" 2>/dev/null)
+find_url='ca=$(cat "${TMPDIR:-/tmp}/coterie-ca" 2>/dev/null)
 url=http${ca:+s}://$POD_NAME.$PEER_DOMAIN:${COTERIE_HTTP##*:}
-output=$(coterie status --wait-safe 30s --json --token-file "$COTERIE_ROOT_TOKEN_FILE" \
+'
+await_safe=$find_url'output=$(coterie status --wait-safe 30s --json --token-file "$COTERIE_ROOT_TOKEN_FILE" \
     --url "$url" ${ca:+--ca "$ca"} 2>&1)
 [ $? != 2 ] || output=$(sed -n "1s/^/Authorization: Bearer /p" "$COTERIE_ROOT_TOKEN_FILE" |
     curl -fsS --noproxy "*" --max-time 30 ${ca:+--cacert "$ca"} -H @- "$url/v1/cluster/safety")
 printf "%s\n" "$output" | grep -o "\"verdict\":.*" || printf "%s\n" "$output" >&2'
+# Runs in the pod that is next. It prints nothing if no request would fail, or if the image has no --without.
+warn_of_outage=$find_url'id=$(sed -n "s/^node //p" "$COTERIE_DATA/coterie.folder")
+output=$(coterie status --without "$id" --token-file "$COTERIE_ROOT_TOKEN_FILE" --url "$url" ${ca:+--ca "$ca"} 2>&1)
+case $output in *"requests would fail"*) printf "warning: while %s restarts:\n%s\n" "$POD_NAME" "$output" ;; esac'
 
 # With their checksum in the pod template, changed ConfigMaps make the pods outdated.
 maps=$(kubectl "$@" get statefulset "$name" -o 'jsonpath={.spec.template.spec.volumes[*].configMap.name}')
@@ -50,6 +55,7 @@ END
         if [ "$verdict" = safe ]; then
             [ -n "$outdated" ] || break
             next=$(echo "$outdated" | tail -n 1)
+            kubectl "$@" exec "${next%% *}" -c coterie -- sh -c "$warn_of_outage" || true
         fi
     fi
     if [ -n "$next" ]; then

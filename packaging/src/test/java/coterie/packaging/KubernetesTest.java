@@ -71,6 +71,7 @@ class KubernetesTest {
                 if [ "$1" = status ]; then
                     [ ! -f old-image ] || exit 2
                     echo "$@" >>requests
+                    [ "$2" != --without ] || exec cat forecast
                     exec sed 's/^{/{"members":[{}],/' "$VERDICT.json"
                 fi
                 echo "$@"
@@ -377,6 +378,25 @@ class KubernetesTest {
                         "waiting: the cluster's health is at-risk. Wait.",
                         "all 3 pods are up to date");
         assertThat(directory.resolve("requests")).content().contains(request);
+    }
+
+    @Test
+    void anUpdateWarnsOfRequestsThatARestartStops() throws Exception {
+        Files.writeString(directory.resolve("coterie.folder"), "node c-0-aa\n");
+        Files.writeString(
+                directory.resolve("forecast"), "coterie: requests would fail without c-0-aa\n");
+        String rounds =
+                """
+                3,safe,c-0 old True,c-1 new True,c-2 new True
+                3,safe,c-0 new True,c-1 new True,c-2 new True
+                """;
+
+        assertThat(runUpdateScript("", rounds))
+                .startsWith(
+                        "warning: while c-0 restarts:",
+                        "coterie: requests would fail without c-0-aa",
+                        "delete pod c-0");
+        assertThat(directory.resolve("requests")).content().contains("status --without c-0-aa ");
     }
 
     private JsonNode annotationsAfterUpdate(String configuration) throws Exception {
