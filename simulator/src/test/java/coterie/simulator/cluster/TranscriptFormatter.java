@@ -80,13 +80,7 @@ final class TranscriptFormatter {
                     request.request().getClass().getSimpleName() + " " + request.key();
             case RegisterRequest.Compare compare -> "Compare " + compare.ballots();
             case RegisterReply.StaleKeys staleKeys -> "StaleKeys " + staleKeys.keys();
-            case RegisterRequest.TreeNode node ->
-                    "Register tree node "
-                            + node.level()
-                            + "/"
-                            + node.index()
-                            + " of "
-                            + node.partition();
+            case RegisterRequest.TreeNode node -> of(node);
             case RegisterRequest.Segments segments -> "Register segments " + segments.boundaries();
             case RegisterReply.Digests digests -> "Digests, " + digests.digests().size();
             case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
@@ -134,6 +128,15 @@ final class TranscriptFormatter {
             case RepairReply repair -> of(repair);
             case PeerReply.Refused rejected -> "Refused " + rejected.reason();
         };
+    }
+
+    private static String of(RegisterRequest.TreeNode node) {
+        return "Register tree node "
+                + node.level()
+                + "/"
+                + node.index()
+                + " of "
+                + node.partition();
     }
 
     private String of(WriteRequest.Replicate replicate) {

@@ -150,7 +150,7 @@ final class CommitLogReplay {
     }
 
     /** The Merkle trees, after {@link #recover}. */
-    TreeRecovery.Trees trees() {
+    TreeCheckpoint.Trees trees() {
         return treeRecovery.trees();
     }
 

@@ -6,10 +6,8 @@ import coterie.storage.RegisterDigester;
 import coterie.storage.RegisterRowScan;
 import coterie.storage.Scan;
 import coterie.storage.ShardTable;
-import coterie.storage.merkle.TreeContribution;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A table that has Merkle trees, and how its rows are digested.
@@ -20,12 +18,6 @@ record DigestedTable(
         ShardTable rows,
         ShardTable listing,
         BiFunction<PageReader, Scan, Page<DigestedRow, Key>> reader) {
-
-    /**
-     * @param contribution null if the row is corrupt
-     * @param bytes the size of its values
-     */
-    record DigestedRow(Key key, @Nullable TreeContribution contribution, long bytes) {}
 
     static final DigestedTable RECORDS =
             new DigestedTable(

@@ -46,8 +46,6 @@ public final class Flusher {
      */
     static final long MAX_CHUNK_NANOS = 250_000_000;
 
-    public static final int PAGE_BYTES = 4 << 10;
-
     /**
      * A flush progresses this many times faster than the next memtable fills or ages, so that the
      * writer does not have to wait.
@@ -83,7 +81,7 @@ public final class Flusher {
             long memtableBytes) {
         // Limit a chunk's pages to the memtable's size,
         // so that small memtables are also flushed in chunks.
-        this.chunkRows = Math.clamp(memtableBytes / PAGE_BYTES, 1, PACED_CHUNK_ROWS);
+        this.chunkRows = Math.clamp(memtableBytes / Tables.PAGE_BYTES, 1, PACED_CHUNK_ROWS);
         this.flushedCommit = flushedCommit;
         this.tables = tables;
         this.log = log;
@@ -199,7 +197,7 @@ public final class Flusher {
          */
         private int chunkEnd(Memtable.Batch rows, double minProgress) {
             if (hasFailed) {
-                return rows.chunkEnd(storedRows, (long) chunkRows * PAGE_BYTES);
+                return rows.chunkEnd(storedRows, (long) chunkRows * Tables.PAGE_BYTES);
             }
             long dueRows =
                     tables.isPinned()

@@ -250,7 +250,7 @@ final class Memtable implements Overlay {
                     }
                     ByteBuffer value =
                             arena.value(latestVersion(section.table(), section.rows()[i]));
-                    bytes += Flusher.PAGE_BYTES + (value == null ? 0 : value.remaining());
+                    bytes += Tables.PAGE_BYTES + (value == null ? 0 : value.remaining());
                     bytes +=
                             heapBytes(
                                     decodedRecord(

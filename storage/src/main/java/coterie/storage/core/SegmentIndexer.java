@@ -8,7 +8,6 @@ import coterie.storage.Page;
 import coterie.storage.Scan;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.core.DigestedTable.DigestedRow;
 import coterie.storage.merkle.CollectionSegments;
 import coterie.storage.merkle.SegmentScan;
 import coterie.storage.merkle.TreeContribution;

@@ -48,7 +48,7 @@ final class ShardTrees {
     ShardTrees(
             Tables tables,
             Partitioner partitioner,
-            TreeRecovery.Trees recovered,
+            TreeCheckpoint.Trees recovered,
             StorageSettings settings,
             EngineRuntime runtime) {
         this.tables = tables;
@@ -176,8 +176,8 @@ final class ShardTrees {
      */
     TreeCheckpoint checkpoint(ShardState state) {
         tables.corruptionReports().drainTo(treeUpdater);
-        TreeRecovery.Trees trees =
-                new TreeRecovery.Trees(treeUpdater, registers.updater(), hasRegisters);
+        TreeCheckpoint.Trees trees =
+                new TreeCheckpoint.Trees(treeUpdater, registers.updater(), hasRegisters);
         TreeCheckpoint checkpoint;
         if (isLastCheckpointSaved && lastFullCheckpoint != null && changeAllowance > 0) {
             checkpoint =

@@ -67,7 +67,7 @@ final class TableTrees {
         return updater.rehash(rehash, scan -> read(scan, buffers.syncedOverlays()));
     }
 
-    private Page<DigestedTable.DigestedRow, Key> read(Scan scan, OverlayStack synced) {
+    private Page<DigestedRow, Key> read(Scan scan, OverlayStack synced) {
         try (ReadView view = tables.writerView().open()) {
             return table.reader().apply(new PageReader(synced, view), scan);
         }

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Tables {
 
+    public static final int PAGE_BYTES = 4 << 10;
+
     public static final byte[] STATE_KEY = "state".getBytes(StandardCharsets.US_ASCII);
 
     public static final byte[] PARTIAL_FLUSH_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);

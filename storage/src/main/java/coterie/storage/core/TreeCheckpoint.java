@@ -11,7 +11,6 @@ import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.codec.TreeChangesCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.core.SortedTables.Transaction;
-import coterie.storage.core.TreeRecovery.Trees;
 import coterie.storage.merkle.TreeChanges;
 import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.table.RowKeys;
@@ -37,6 +36,13 @@ import org.jspecify.annotations.Nullable;
  * @param parts one for the records, and one for the registers if there are any
  */
 record TreeCheckpoint(CommitMarker base, int number, long commit, List<Part> parts) {
+
+    /**
+     * The trees of both tables that have them.
+     *
+     * @param hasRegisters if false, a checkpoint omits their trees
+     */
+    record Trees(TreeUpdater records, TreeUpdater registers, boolean hasRegisters) {}
 
     /**
      * The trees of one table.

@@ -13,6 +13,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.core.TreeCheckpoint.CommitMarker;
+import coterie.storage.core.TreeCheckpoint.Trees;
 import coterie.storage.core.WriteBatch.RecordSummary;
 import coterie.storage.log.LogTail;
 import coterie.storage.table.RegisterRowReader;
@@ -36,13 +37,6 @@ import org.jspecify.annotations.Nullable;
  * TreeCheckpoint} and the commit log. The work grows with the log, and not with the store.
  */
 final class TreeRecovery {
-
-    /**
-     * The trees of both tables that have them.
-     *
-     * @param hasRegisters if false, a checkpoint omits their trees
-     */
-    record Trees(TreeUpdater records, TreeUpdater registers, boolean hasRegisters) {}
 
     private final Tables tables;
     private final Partitioner partitioner;

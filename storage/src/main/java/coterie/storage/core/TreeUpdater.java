@@ -8,7 +8,6 @@ import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
-import coterie.storage.core.DigestedTable.DigestedRow;
 import coterie.storage.merkle.CollectionSegments;
 import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.MerkleForest;

@@ -1,11 +1,11 @@
 package coterie.storage.testkit;
 
 import coterie.storage.ShardTable;
-import coterie.storage.core.Flusher;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.TableUsage;
+import coterie.storage.core.Tables;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -132,7 +132,7 @@ final class SimulatedTables implements SortedTables {
         long writtenBytes = 0;
         for (Row row : rows) {
             growthBytes += growthOf(row);
-            writtenBytes += Flusher.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
+            writtenBytes += Tables.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
         }
         disk.checkTransactionSize(writtenBytes);
         disk.allocate(growthBytes, maxBytes);

@@ -151,7 +151,7 @@ class CommitLogReplayTest {
 
         // Each record and its listing row count as one page each.
         // A further commit stores the state.
-        long chunks = Math.ceilDiv(2L * KEYS * Flusher.PAGE_BYTES, CommitLogReplay.MAX_BATCH_BYTES);
+        long chunks = Math.ceilDiv(2L * KEYS * Tables.PAGE_BYTES, CommitLogReplay.MAX_BATCH_BYTES);
         assertThat((long) commits).isBetween(chunks + 1, chunks + 2);
         shard.disk().checkRecovered();
     }

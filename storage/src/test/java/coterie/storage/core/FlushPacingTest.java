@@ -99,7 +99,7 @@ class FlushPacingTest {
         write("a", KEYS, 1);
         write("b", KEYS, 1);
         shard.disk()
-                .setMaxTransactionBytes(3L * Flusher.UNSPLIT_CHUNK_ROWS * Flusher.PAGE_BYTES / 2);
+                .setMaxTransactionBytes(3L * Flusher.UNSPLIT_CHUNK_ROWS * Tables.PAGE_BYTES / 2);
 
         shard.shutDown();
 

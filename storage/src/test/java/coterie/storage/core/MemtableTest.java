@@ -184,14 +184,14 @@ final class MemtableTest {
             memtable.put(
                     ShardTable.HINTS,
                     recordKey("large" + i),
-                    ByteBuffer.allocate(9 * Flusher.PAGE_BYTES));
+                    ByteBuffer.allocate(9 * Tables.PAGE_BYTES));
         }
         Memtable.Batch batch = memtable.batch();
 
-        assertThat(batch.chunkEnd(0, 20 * Flusher.PAGE_BYTES)).isEqualTo(20);
-        assertThat(batch.chunkEnd(90, 20 * Flusher.PAGE_BYTES)).isEqualTo(101);
-        assertThat(batch.chunkEnd(150, 20 * Flusher.PAGE_BYTES)).isEqualTo(152);
-        assertThat(batch.chunkEnd(199, 20 * Flusher.PAGE_BYTES)).isEqualTo(200);
+        assertThat(batch.chunkEnd(0, 20 * Tables.PAGE_BYTES)).isEqualTo(20);
+        assertThat(batch.chunkEnd(90, 20 * Tables.PAGE_BYTES)).isEqualTo(101);
+        assertThat(batch.chunkEnd(150, 20 * Tables.PAGE_BYTES)).isEqualTo(152);
+        assertThat(batch.chunkEnd(199, 20 * Tables.PAGE_BYTES)).isEqualTo(200);
     }
 
     static void put(WriteBuffers buffers, String key, @Nullable StoredRecord record) {

@@ -187,26 +187,7 @@ final class RegisterExamples {
     static Message message(long id, Epoch epoch, SplittableGenerator random) {
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
         return switch (random.nextInt(13)) {
-            case 10 ->
-                    new RegisterRequest.TreeNode(
-                            id,
-                            epoch,
-                            PartitionId.of(7),
-                            random.nextInt(10),
-                            random.nextInt(1 << 24));
-            case 11 ->
-                    new RegisterRequest.Segments(
-                            id,
-                            epoch,
-                            PartitionId.of(7),
-                            List.of(KEYS.generate(random), KEYS.generate(random)));
-            case 12 ->
-                    new RegisterReply.Digests(
-                            id,
-                            epoch,
-                            random.nextBoolean(),
-                            Arrays.asList(
-                                    null, new VersionDigest(random.nextLong(), random.nextLong())));
+            case 10, 11, 12 -> treeMessage(id, epoch, random);
             case 8 ->
                     new RegisterRequest.Compare(
                             id,
@@ -268,6 +249,31 @@ final class RegisterExamples {
                             random.nextBoolean());
             case 2 -> new RegisterReply.AcceptorResponse(id, epoch, reply(random));
             default -> new RegisterReply.ProposeReply(id, epoch, outcome(random));
+        };
+    }
+
+    private static Message treeMessage(long id, Epoch epoch, SplittableGenerator random) {
+        return switch (random.nextInt(3)) {
+            case 0 ->
+                    new RegisterRequest.TreeNode(
+                            id,
+                            epoch,
+                            PartitionId.of(7),
+                            random.nextInt(10),
+                            random.nextInt(1 << 24));
+            case 1 ->
+                    new RegisterRequest.Segments(
+                            id,
+                            epoch,
+                            PartitionId.of(7),
+                            List.of(KEYS.generate(random), KEYS.generate(random)));
+            default ->
+                    new RegisterReply.Digests(
+                            id,
+                            epoch,
+                            random.nextBoolean(),
+                            Arrays.asList(
+                                    null, new VersionDigest(random.nextLong(), random.nextLong())));
         };
     }
 }
