@@ -113,7 +113,8 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                             + " ms after a write, while all nodes are healthy."
                             + (bucket == null ? "" : " MEASURED is for the bucket's real reads."));
             console.line(
-                    "STRICT and SLOPPY are the node failures that all reads, and all writes, survive with that quorum.");
+                    "STRICT and SLOPPY are the node failures that all reads, and all writes,"
+                            + " survive with that quorum.");
             console.line(
                     "Only R + W > N with a strict quorum keeps every read fresh during failures.");
             console.line("");

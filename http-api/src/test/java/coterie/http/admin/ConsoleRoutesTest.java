@@ -183,7 +183,8 @@ class ConsoleRoutesTest {
         assertThat(now.get("available").asBoolean()).isTrue();
         assertThat(now.at("/warnings/0").asText())
                 .isEqualTo(
-                        "The failure of any one of n1, n2 would stop reads and writes: buckets with the default properties.");
+                        "The failure of any one of n1, n2 would stop reads and writes:"
+                                + " buckets with the default properties.");
         assertThat(then.get("available").asBoolean()).isFalse();
         assertThat(then.at("/keys/0/writes/stoppedPercent").asDouble()).isEqualTo(100);
     }

@@ -38,8 +38,7 @@ interface NodeObserver {
     }
 
     /** A client sends a read. The returned listener gets its outcome. */
-    default Consumer<ReadOutcome> onClientRead(
-            SimulatedCluster cluster, NodeId node, GetRequest read) {
+    default Consumer<ReadOutcome> onClientRead(NodeId node, GetRequest read) {
         return _ -> {};
     }
 

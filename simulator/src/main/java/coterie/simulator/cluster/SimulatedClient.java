@@ -113,8 +113,7 @@ final class SimulatedClient {
                 checker.beginRead(process, key, quorum, minContext, timeout, name);
         GetRequest request =
                 new GetRequest(key, minContext, quorum.n(), quorum.count(), quorum.kind(), timeout);
-        Consumer<ReadOutcome> observer =
-                cluster.observer().onClientRead(cluster, process.self(), request);
+        Consumer<ReadOutcome> observer = cluster.observer().onClientRead(process.self(), request);
         process.node()
                 .ordinaryKeys()
                 .get(

@@ -118,8 +118,9 @@ public final class Simulation {
         return new Simulation(scenario, listener).run(_ -> {}, true);
     }
 
-    static Result observe(Scenario scenario, NodeObserver observer) {
-        return new Simulation(scenario, (_, _, _) -> {}, observer).run(_ -> {}, true);
+    static Result observe(
+            Scenario scenario, NodeObserver observer, Consumer<RingChangeScript> scriptSetup) {
+        return new Simulation(scenario, (_, _, _) -> {}, observer).run(scriptSetup, true);
     }
 
     /** Runs the scenario with scripted ring changes and failures. */

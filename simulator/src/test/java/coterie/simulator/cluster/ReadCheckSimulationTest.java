@@ -24,6 +24,7 @@ class ReadCheckSimulationTest {
     private static final class Oracle implements NodeObserver {
         private final IdentityHashMap<GetRequest, Expectation> expected = new IdentityHashMap<>();
         private final List<String> violations = new ArrayList<>();
+        private final List<SimulatedCluster> clusters = new ArrayList<>();
         private int outdatedCount;
         private int overlappingCount;
         private int violationsIfSilenceWereIgnored;
@@ -39,8 +40,8 @@ class ReadCheckSimulationTest {
         }
 
         @Override
-        public Consumer<ReadOutcome> onClientRead(
-                SimulatedCluster cluster, NodeId node, GetRequest request) {
+        public Consumer<ReadOutcome> onClientRead(NodeId node, GetRequest request) {
+            SimulatedCluster cluster = clusters.getLast();
             int n = Math.min(3, cluster.machine(node).process().node().ring().nonStandbyCount());
             int w = n / 2 + 1;
             long startNanos = cluster.scheduler().now();
@@ -93,11 +94,17 @@ class ReadCheckSimulationTest {
                     seed % 3 == 0
                             ? Scenario.withRingChanges(seed, 1, PlantedFault.NONE)
                             : Scenario.withFrequentOutages(seed, PlantedFault.NONE);
-            assertThat(Simulation.observe(scenario, oracle).violations())
+            assertThat(
+                            Simulation.observe(
+                                            scenario,
+                                            oracle,
+                                            script -> oracle.clusters.add(script.cluster()))
+                                    .violations())
                     .as("seed %d", seed)
                     .isEmpty();
             assertThat(oracle.violations).as("seed %d", seed).isEmpty();
             oracle.expected.clear();
+            oracle.clusters.clear();
         }
         return oracle;
     }
