@@ -51,11 +51,30 @@ class LeaderDiscoveryTest {
         member.receive(SingleNodeFixture.N3, leaderReport(SingleNodeFixture.N3));
         assertThat(member.node.leader(member.nowNanos)).isEqualTo(SingleNodeFixture.N3);
 
-        member.receive(SingleNodeFixture.N3, leaderReport(SingleNodeFixture.N2));
+        NodeId other = new NodeId("n4");
+        member.receive(SingleNodeFixture.N2, leaderReport(other));
         assertThat(member.node.leader(member.nowNanos)).isEqualTo(SingleNodeFixture.N3);
 
         member.advanceMillis(LogSettings.DEFAULT.pollNanos() / SingleNodeFixture.NANOS_PER_MILLI);
+        member.receive(SingleNodeFixture.N2, leaderReport(other));
+        assertThat(member.node.leader(member.nowNanos)).isEqualTo(other);
+    }
+
+    @Test
+    void presumedLeaderThatNamesAnotherIsBelievedAtOnce() {
+        SingleNodeFixture member =
+                nodeWithVoters(
+                        Voters.EMPTY
+                                .with(SingleNodeFixture.N2, SingleNodeFixture.PEER_INCARNATION)
+                                .with(
+                                        SingleNodeFixture.N3,
+                                        SingleNodeFixture.PEER_INCARNATION + 1));
+        member.receive(SingleNodeFixture.N2, leaderReport(SingleNodeFixture.N2));
+        // The former leader's last claim arrives late.
+        member.receive(SingleNodeFixture.N3, leaderReport(SingleNodeFixture.N3));
+
         member.receive(SingleNodeFixture.N3, leaderReport(SingleNodeFixture.N2));
+
         assertThat(member.node.leader(member.nowNanos)).isEqualTo(SingleNodeFixture.N2);
     }
 
