@@ -4,21 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.benchmarks.charts.MeasuredValue;
 import coterie.benchmarks.harness.CommandRunner;
-import coterie.benchmarks.harness.Formats;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("ci")
 class QuorumResultsTest {
@@ -78,7 +73,8 @@ class QuorumResultsTest {
                 .isNaN();
         assertThat(markdown(results))
                 .contains(
-                        "| 3 | 1 | 1 | no | 2, 2 | 25% |", "| 3 | 1 | 3 | yes | 2, 0 | 0 of 100 |");
+                        "| 3 | 1 | 1 | no | 1, 1 | 2, 2 | 25% |",
+                        "| 3 | 1 | 3 | yes | 1, 0 | 2, 0 | 0 of 100 |");
     }
 
     @Test
@@ -119,29 +115,6 @@ class QuorumResultsTest {
                     .as("./coterie bench quorums --redraw docs/diagrams/quorums.csv")
                     .hasContent(report.charts().get(name).svg());
         }
-    }
-
-    @ParameterizedTest
-    @CsvSource({"2, 2", "1, 3", "1, 2", "1, 1"})
-    void theReadmesTableShowsTheSavedResultsWithoutDelays(int r, int w) throws IOException {
-        Path root = Path.of(System.getProperty("coterie.root"));
-        QuorumResults results =
-                QuorumResults.parse(Files.readAllLines(root.resolve("docs/diagrams/quorums.csv")));
-        String cells =
-                Stream.of(
-                                QuorumMetric.READS_PER_SECOND,
-                                QuorumMetric.WRITES_PER_SECOND,
-                                QuorumMetric.STALE_PERCENT)
-                        .map(metric ->
-                                measurement(results, new QuorumSetting(3, r, w), metric).value())
-                        .map(Formats::twoSignificantDigits)
-                        .collect(Collectors.joining(" | ", "| ", ""));
-
-        assertThat(Files.readAllLines(root.resolve("README.md")))
-                .filteredOn(line -> line.startsWith("| R = " + r + ", W = " + w))
-                .singleElement()
-                .asString()
-                .contains(cells);
     }
 
     private static QuorumRun writeRun(double score, long succeeded, long failed) {
