@@ -41,12 +41,10 @@ public record FaultTolerance(int n, int r, int w, SurvivedFailures survived) {
     private @Nullable String warningAgainst(FaultTolerance current) {
         List<String> drawbacks = new ArrayList<>();
         if (survived.reads() < current.survived.reads()) {
-            drawbacks.add(
-                    "reads can fail with " + pluralize(survived.reads() + 1, "node") + " down");
+            drawbacks.add("reads can fail with " + tooMany(survived.reads(), r) + " down");
         }
         if (survived.writes() < current.survived.writes()) {
-            drawbacks.add(
-                    "writes can fail with " + pluralize(survived.writes() + 1, "node") + " down");
+            drawbacks.add("writes can fail with " + tooMany(survived.writes(), w) + " down");
         }
         if (w < current.w) {
             drawbacks.add("an acknowledged write can be lost with " + pluralize(w, "disk"));
@@ -56,6 +54,12 @@ public record FaultTolerance(int n, int r, int w, SurvivedFailures survived) {
                 : "it tolerates fewer failures than the current N=%s R=%s W=%s: %s"
                         .formatted(
                                 current.n, current.r, current.w, String.join(", and ", drawbacks));
+    }
+
+    /** A strict quorum ends with its replicas, unless it loses the voters' majority first. */
+    private String tooMany(int survivedFailures, int required) {
+        return pluralize(
+                survivedFailures + 1, survivedFailures == n - required ? "replica" : "node");
     }
 
     private static String pluralize(int number, String noun) {

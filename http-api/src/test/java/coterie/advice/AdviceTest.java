@@ -129,9 +129,9 @@ class AdviceTest {
         assertThat(advice(0, 99, 50, 200).warning())
                 .isEqualTo(prefix + "an acknowledged write can be lost with 1 disk");
         assertThat(advice(0, 100, 99, 200).warning())
-                .isEqualTo(prefix + "writes can fail with 1 node down");
+                .isEqualTo(prefix + "writes can fail with 1 replica down");
         assertThat(advice(18, 99.6, 50, 200).warning())
-                .startsWith(prefix + "reads can fail with 1 node down, and an acknowledged");
+                .startsWith(prefix + "reads can fail with 1 replica down, and an acknowledged");
     }
 
     @Test
@@ -140,7 +140,7 @@ class AdviceTest {
 
         assertThat(majority.warning(List.of(majority))).isNull();
         assertThat(majority.warning(List.of(majority, tolerance(5, 3, 1, 2))))
-                .endsWith("N=3 R=1 W=2: reads can fail with 2 nodes down");
+                .endsWith("N=3 R=1 W=2: reads can fail with 2 replicas down");
         assertThat(majority.warning(List.of(tolerance(5, 5, 3, 3))))
                 .contains("N=5", "reads", "writes", "2 disks");
     }

@@ -41,17 +41,15 @@ record QuorumReport(QuorumResults results) {
         printSummary(out);
         out.printf("%n### Stale reads and failures tolerated%n%n");
         out.printf(
-                "The failures are for a cluster of N nodes. Strict quorums also need a majority of the voters.%n%n");
+                "The failures are for N nodes and strict quorums, which need a majority of the voters.%n%n");
         ResultTable<QuorumSetting> guarantees =
                 settingsTable()
-                        .column(
-                                "Failures survived, strict: reads, writes",
-                                survived(Quorum.Kind.STRICT))
-                        .column("Sloppy", survived(Quorum.Kind.SLOPPY));
+                        .column("Failures tolerated: reads, writes", survived(Quorum.Kind.STRICT));
         for (Scenario scenario : results.scenarios()) {
             guarantees.column(
                     "Stale: " + scenario.label().replace('-', ' '), staleReadCells(scenario));
         }
+        guarantees.column("Failures tolerated if sloppy", survived(Quorum.Kind.SLOPPY));
         guarantees.printMarkdown(results.settings(), out);
         for (Scenario scenario : results.scenarios()) {
             out.printf("%n### %s%n%n", scenario.title());

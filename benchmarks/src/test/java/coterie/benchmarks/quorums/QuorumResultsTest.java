@@ -73,8 +73,8 @@ class QuorumResultsTest {
                 .isNaN();
         assertThat(markdown(results))
                 .contains(
-                        "| 3 | 1 | 1 | no | 1, 1 | 2, 2 | 25% |",
-                        "| 3 | 1 | 3 | yes | 1, 0 | 2, 0 | 0 of 100 |");
+                        "| 3 | 1 | 1 | no | 1, 1 | 25% | 2, 2 |",
+                        "| 3 | 1 | 3 | yes | 1, 0 | 0 of 100 | 2, 0 |");
     }
 
     @Test

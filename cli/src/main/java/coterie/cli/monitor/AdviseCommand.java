@@ -7,6 +7,7 @@ import coterie.advice.Staleness;
 import coterie.cli.options.DocumentCommand;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -104,43 +105,50 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                                         advice.samples())
                         + (advice.warning() == null ? "" : "; but " + advice.warning()));
         console.line("");
-        table(advice).lines().forEach(console::line);
         if (advice.command() != null) {
+            notes(advice).forEach(console::line);
             console.line("");
-            console.line(
-                    "STALE % is predicted for reads "
-                            + goal.afterMillis()
-                            + " ms after a write, while all nodes are healthy."
-                            + (bucket == null ? "" : " MEASURED is for the bucket's real reads."));
-            console.line(
-                    "STRICT and SLOPPY are the node failures that all reads, and all writes,"
-                            + " survive with that quorum.");
-            console.line(
-                    "Only R + W > N with a strict quorum keeps every read fresh during failures.");
-            console.line("");
-            console.line("To apply the recommendation:");
-            console.line("  " + advice.command());
         }
+        (bucket == null ? predictions(advice) : comparison(advice)).lines().forEach(console::line);
     }
 
-    private TextTable<Advice.Setting> table(Advice advice) {
-        TextTable<Advice.Setting> table =
-                new TextTable<>(advice.settings())
-                        .column("R", Advice.Setting::r)
-                        .column("W", Advice.Setting::w)
-                        .column("STALE %", setting -> formatPredicted(setting, advice.samples()))
-                        .column("READ P99 MS", setting -> Figures.estimate(setting.readP99Millis()))
-                        .column(
-                                "WRITE P99 MS",
-                                setting -> Figures.estimate(setting.writeP99Millis()));
-        if (bucket == null) {
-            table.column(
-                    "STALE % AT ONCE: PREDICTED, SAMPLED",
-                    AdviseCommand::formatPredictedAndSampled);
-        } else {
-            table.column("MEASURED", setting -> formatMeasured(setting.measured()));
-        }
-        return table.column(
+    private List<String> notes(Advice advice) {
+        return List.of(
+                "To apply the recommendation:",
+                "  " + advice.command(),
+                "",
+                "Only R + W > N with a strict quorum keeps every read fresh during failures.",
+                "STALE %% is predicted for reads %s ms after a write. The samples cannot rule out %s%%."
+                        .formatted(
+                                advice.wish().afterMillis(),
+                                Figures.estimate(100.0 / advice.samples())),
+                bucket == null
+                        ? "--bucket adds measured staleness, survived failures, and why a setting is passed over."
+                        : "STRICT and SLOPPY are the node failures that all reads, and all writes, survive.");
+    }
+
+    /** Scripts parse this table, so its columns and numbers must not change. */
+    private static TextTable<Advice.Setting> predictions(Advice advice) {
+        return new TextTable<>(advice.settings())
+                .column("R", Advice.Setting::r)
+                .column("W", Advice.Setting::w)
+                .column("STALE %", Advice.Setting::stalePercent)
+                .column("READ P99 MS", Advice.Setting::readP99Millis)
+                .column("WRITE P99 MS", Advice.Setting::writeP99Millis)
+                .column(
+                        "STALE % AT ONCE: PREDICTED, SAMPLED",
+                        AdviseCommand::formatPredictedAndSampled);
+    }
+
+    private static TextTable<Advice.Setting> comparison(Advice advice) {
+        return new TextTable<>(advice.settings())
+                .column("R", Advice.Setting::r)
+                .column("W", Advice.Setting::w)
+                .column("STALE %", setting -> formatPredicted(setting, advice.samples()))
+                .column("READ P99 MS", setting -> Figures.estimate(setting.readP99Millis()))
+                .column("WRITE P99 MS", setting -> Figures.estimate(setting.writeP99Millis()))
+                .column("MEASURED", setting -> formatMeasured(setting.measured()))
+                .column(
                         "STRICT",
                         setting -> setting.survives() == null ? null : setting.survives().strict())
                 .column(
@@ -165,10 +173,6 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
 
     private static String formatPredictedAndSampled(Advice.Setting setting) {
         Advice.StalenessComparison check = setting.check();
-        return check == null
-                ? "-"
-                : Figures.estimate(check.predictedPercent())
-                        + ", "
-                        + Figures.estimate(check.sampledPercent());
+        return check == null ? "-" : check.predictedPercent() + ", " + check.sampledPercent();
     }
 }

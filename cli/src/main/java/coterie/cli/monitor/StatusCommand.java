@@ -109,8 +109,10 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                     .valueStream()
                     .map(JsonNode::asText)
                     .toList();
-        } catch (UnreachableException | ProblemException _) {
-            return List.of();
+        } catch (UnreachableException | ProblemException e) {
+            return (e instanceof ProblemException problem && problem.isMissingRoute())
+                    ? List.of()
+                    : List.of("unknown: " + e.getMessage());
         }
     }
 

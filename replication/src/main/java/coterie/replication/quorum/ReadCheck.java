@@ -8,6 +8,7 @@ import coterie.replication.api.ReadCheckCount;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.Operation;
+import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.SendWindow;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -32,8 +33,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadCheck extends Operation<Void> {
 
-    private static final long TIMEOUT_NANOS = 500_000_000L;
-
     private final GetRequest request;
     private final QuorumSpec quorum;
     private final BucketProperties bucket;
@@ -57,7 +56,7 @@ final class ReadCheck extends Operation<Void> {
             QuorumSpec quorum,
             BucketProperties bucket,
             ReadCheckLog log) {
-        super(shard, TIMEOUT_NANOS, _ -> {});
+        super(shard, PeerMonitor.UNRESPONSIVE_AFTER_NANOS, _ -> {});
         this.request = request;
         this.quorum = quorum;
         this.bucket = bucket;
@@ -163,7 +162,7 @@ final class ReadCheck extends Operation<Void> {
             return;
         }
         if (!epoch.equals(shard().epoch())) {
-            // The read has begun anew, with other primaries.
+            // The read has restarted with other primaries.
             records.clear();
             endWithoutResult();
         }
