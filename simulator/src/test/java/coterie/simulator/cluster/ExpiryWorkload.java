@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.replication.Node;
@@ -67,6 +68,7 @@ final class ExpiryWorkload {
     /** The latest expiry time that a touch of each key asked for, whatever its outcome. */
     private final Map<Key, Long> touchedUntilMillis = new TreeMap<>();
 
+    private @Nullable Machine lastRestored;
     private int checkCount;
     private int touchCount;
 
@@ -98,6 +100,22 @@ final class ExpiryWorkload {
         runIteration(new DiskRollbacks(cluster, new DiskWipes(cluster, random), random));
     }
 
+    /**
+     * A second rollback would then lose strong keys, and this workload accepts no loss. During a
+     * ring change, a node does not fetch the partitions that it is giving up.
+     */
+    private boolean isRefetching() {
+        if (lastRestored == null || lastRestored.isRetired()) {
+            return false;
+        }
+        SimulatedProcess process = lastRestored.process();
+        return process == null
+                || !process.isServing()
+                || lastRestored.isRecovering()
+ || cluster.topology().extraWriteRing() != null
+                || process.node().strongKeys().strongStatus().learningPartitions() > 0;
+    }
+
     private void runIteration(DiskRollbacks rollbacks) {
         if (cluster.isHealing()) {
             return;
@@ -107,10 +125,10 @@ final class ExpiryWorkload {
                         random.nextLong(SECOND_NANOS / 4),
                         "the expiry workload",
                         () -> runIteration(rollbacks));
-        if (cluster.scenario().seed() % 3 == 1 && random.nextInt(20) == 0) {
-            Machine restored = rollbacks.backUpOrRestoreIfDetectable();
-            if (restored != null) {
-                restored.start();
+        if (cluster.scenario().seed() % 3 == 1 && random.nextInt(20) == 0 && !isRefetching()) {
+            lastRestored = rollbacks.backUpOrRestoreIfDetectable();
+            if (lastRestored != null) {
+                lastRestored.start();
             }
         }
         if (!cluster.servingProcesses().isEmpty()) {

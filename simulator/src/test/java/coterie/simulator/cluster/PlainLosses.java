@@ -181,6 +181,10 @@ final class PlainLosses {
                                         <= write.endNanos + LatencyModel.MAX_STRAGGLER_DELAY_NANOS);
     }
 
+    boolean hasReceivedTombstoneSinceLastHit(Key key) {
+        return hits(key).allMatch(damage -> damage.nanos <= timeline.lastTombstoneMergeNanos(key));
+    }
+
     OptionalLong firstHitNanos(Key key) {
         return hits(key).mapToLong(Damage::nanos).min();
     }
@@ -230,24 +234,25 @@ final class PlainLosses {
 
     /** What {@code status} and {@code scrub} show. */
     Losses reported() {
-        return reportedBy(_ -> true);
-    }
-
-    /** An acceptance begins an epoch. A node reports the range until it has learned of that. */
-    Losses reportedByCurrentNodes() {
-        return reportedBy(process ->
-                process.node()
-                        .metadata()
-                        .membership()
-                        .epoch()
-                        .equals(timeline.metadata().membership().epoch()));
-    }
-
-    private Losses reportedBy(Predicate<SimulatedProcess> isAsked) {
         return cluster.servingProcesses().stream()
-                .filter(isAsked)
                 .map(process -> process.node().repair().scrubStatus().lost())
                 .reduce(Losses.NONE, Losses::plus);
+    }
+
+    /** A node that was down or is rolled back reports a range until it learns of the acceptance. */
+    List<PartitionId> reportedUnacceptedRanges() {
+        return cluster.servingProcesses().stream()
+                .map(SimulatedProcess::node)
+                .filter(node -> !mayHaveMissedAcceptance(node.metadata()))
+                .flatMap(node -> node.repair().scrubStatus().lost().partitions().stream())
+                .distinct()
+                .map(PartitionId::of)
+                .toList();
+    }
+
+    private boolean mayHaveMissedAcceptance(ClusterMetadata known) {
+        return acceptsUntilNanos > 0
+                && known.membership().epoch().value() < timeline.metadata().losses().epochs().last();
     }
 
     boolean isReported(Key key) {

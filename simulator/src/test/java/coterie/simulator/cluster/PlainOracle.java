@@ -292,7 +292,7 @@ final class PlainOracle {
 
     /** A delayed message is a surviving older copy. If it is a delete, the key is absent again. */
     private boolean mayHaveDelayedDelete(Key key) {
-        return writes(key).stream()
+        return losses.hasReceivedTombstoneSinceLastHit(key) && writes(key).stream()
                 .anyMatch(write ->
                         write.is(PlainWrite.Kind.DELETE)
                                 && losses.wasHitDuringDelivery(key, write));
@@ -394,17 +394,17 @@ final class PlainOracle {
                 requireTrueLoss(mayBeLost(key), key, "is reported as lost");
             }
         }
-        for (int partition : losses.reportedByCurrentNodes().partitions()) {
+        for (PartitionId partition : losses.reportedUnacceptedRanges()) {
             // A node cannot know that no bucket with the default properties had keys there.
             requireTrueLoss(
                     Stream.of(PlainDraw.BUCKET, PlainDraw.BYSTANDER, "unconfigured")
                             .anyMatch(
-                                    bucket -> losses.mayBeLost(bucket, PartitionId.of(partition))),
+                                    bucket -> losses.mayBeLost(bucket, partition)),
                     null,
                     "partition %s on %s is reported as lost"
                             .formatted(
                                     partition,
-                                    cluster.ring().replicas(PartitionId.of(partition)).nodes()));
+                                    cluster.ring().replicas(partition).nodes()));
         }
     }
 

@@ -1,5 +1,7 @@
 package coterie.simulator.cluster;
 
+import coterie.storage.Merge;
+import coterie.storage.CommitStep;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.transport.message.ConsensusMessage;
@@ -40,6 +42,7 @@ final class PlainTimeline {
     private final List<State> states = new ArrayList<>();
     private final List<Line> lines = new ArrayList<>();
     private final Map<NodeId, Long> disturbedUntilNanos = new TreeMap<>();
+    private final Map<Key, Long> tombstoneMergeNanos = new TreeMap<>();
     private int eventCount;
 
     PlainTimeline(Scenario scenario, SplittableRandom random) {
@@ -64,8 +67,27 @@ final class PlainTimeline {
                                 ? null
                                 : message;
                     }
+
+                    @Override
+                    public CommitStep alterStep(NodeId node, CommitStep step) {
+                        onStep(step);
+                        return step;
+                    }
                 });
         states.add(new State(0, metadata()));
+    }
+
+    private void onStep(CommitStep step) {
+        if (step.update() instanceof Merge merge
+                && merge.record().siblings().isAbsent()
+                && !merge.record().siblings().hasNoWrite()) {
+            tombstoneMergeNanos.put(step.slot().key(), now());
+        }
+    }
+
+    /** When a replica last received a record of the key that has only tombstones, or -1. */
+    long lastTombstoneMergeNanos(Key key) {
+        return tombstoneMergeNanos.getOrDefault(key, -1L);
     }
 
     private void onTraced(String event, String details) {
