@@ -102,9 +102,17 @@ final class StaleReplicas {
         return backlog != null && backlog.catchingUp.contains(peer);
     }
 
+    /** Called for every vote, so it builds no list. */
     boolean mayMissVotes(PartitionId partition) {
-        return backlogs.containsKey(partition)
-                || !peers(partition).stream().allMatch(shard::isResponsive);
+        if (backlogs.containsKey(partition)) {
+            return true;
+        }
+        for (NodeId replica : replicas(partition)) {
+            if (!replica.equals(shard.self()) && !shard.isResponsive(replica)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     void addAllPeers(PartitionId partition) {
@@ -122,13 +130,16 @@ final class StaleReplicas {
 
     /** The other replicas, or none if this node is not a replica. */
     private List<NodeId> peers(PartitionId partition) {
+        return replicas(partition).stream().filter(replica -> !replica.equals(shard.self())).toList();
+    }
+
+    private List<NodeId> replicas(PartitionId partition) {
         if (!shard.rings().metadata().strong().hasReplicaCount()) {
             return List.of();
         }
         List<NodeId> replicas = StrongPlacement.acceptorSet(shard, partition).members();
         return replicas.contains(shard.self())
-                ? replicas.stream().filter(replica -> !replica.equals(shard.self())).toList()
-                : List.of();
+                ? replicas : List.of();
     }
 
     void resetBackoff() {
