@@ -71,11 +71,11 @@ public record AvailabilityForecast(
     public record Impact(double stoppedPercent, @Nullable String reason, List<String> stoppedBy) {}
 
     public static AvailabilityForecast of(
-            Outage healthy,
+            Outage running,
             Collection<NodeId> down,
             Collection<NodeId> without,
             Predicate<String> mayRead) {
-        Outage outage = healthy.without(down).without(without);
+        Outage outage = running.without(down).without(without);
         ClusterMetadata metadata = outage.metadata();
         List<Keys> all = new ArrayList<>();
         Map<List<Object>, Keys> byQuorums = new HashMap<>();
@@ -168,6 +168,7 @@ public record AvailabilityForecast(
             case TOO_FEW_PRIMARIES -> "too few primaries run";
             case TOO_FEW_NODES -> "too few primaries and fallbacks run";
             case NO_PRIMARY -> "all primaries are down";
+            case FULL_OR_REFILLING -> "a running replica is full or still refilling";
         };
     }
 

@@ -78,6 +78,8 @@ public final class ApiServer implements AutoCloseable {
     /** Whether the only shard reports a disk failure. */
     public volatile boolean hasDiskFailure;
 
+    public volatile boolean isFull;
+
     /** If set, thrown when the node's version is read. */
     public volatile @Nullable Error versionFailure;
 
@@ -351,7 +353,7 @@ public final class ApiServer implements AutoCloseable {
                                     0,
                                     0,
                                     0,
-                                    false,
+                                    isFull,
                                     hasDiskFailure,
                                     null,
                                     List.of())));

@@ -90,7 +90,6 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 console.write(document);
                 console.line("");
             } else {
-                // The forecast assumes that the running nodes have their data.
                 var _ = printHealth(console);
                 OutageOptions.print(forecast, console);
             }

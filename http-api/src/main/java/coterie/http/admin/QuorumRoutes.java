@@ -1,5 +1,8 @@
 package coterie.http.admin;
 
+import java.util.stream.Collectors;
+import coterie.ring.PartitionId;
+import coterie.console.SafetyReport;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.advice.Advice;
@@ -88,8 +91,43 @@ public record QuorumRoutes(ClusterView cluster, ClusterChanges changes, ReportRo
                                 !cluster.isReachable(id) || cluster.healthOf(id).isDiskUnusable())
                         .toList();
         Predicate<String> mayRead = readableBuckets(exchange);
-        reports.respondFromWorker(
-                exchange, () -> AvailabilityForecast.of(healthy, down, without, mayRead));
+        if (without.isEmpty()) {
+            // The verdict names full and refilling members, so plain status need not ask twice.
+            reports.respondFromWorker(
+                    exchange, () -> AvailabilityForecast.of(healthy, down, without, mayRead));
+            return;
+        }
+        reports.gatherAndRespond(exchange, SafetyReport.TOPIC, responses -> {
+            SortedSet<NodeId> unusable = new TreeSet<>(down);
+            responses.forEach((member, response) -> {
+                SafetyReport report = response.report();
+                if (report == null || !report.ready()) {
+                    unusable.add(member);
+                }
+            });
+            return AvailabilityForecast.of(healthy.with(limits(responses)), unusable, without, mayRead);
+        });
+    }
+
+    private static Outage.Limits limits(Map<NodeId, MemberResponse<SafetyReport>> responses) {
+        Set<NodeId> full = new TreeSet<>();
+        Map<NodeId, Set<PartitionId>> refilling = new TreeMap<>();
+        Set<NodeId> fetchingStrongKeys = new TreeSet<>();
+        responses.forEach((member, response) -> {
+            SafetyReport report = response.report();
+            if (report == null) {
+                return;
+            }
+            if (report.full()) {
+                full.add(member);
+            }
+            if (report.strong().learningPartitions() > 0) {
+                fetchingStrongKeys.add(member);
+            }
+            refilling.put(member, report.unverified().getOrDefault(member.value(), Set.of()).stream()
+                    .map(PartitionId::of).collect(Collectors.toSet()));
+        });
+        return new Outage.Limits(full, refilling, fetchingStrongKeys);
     }
 
     private Outage healthyCluster() {

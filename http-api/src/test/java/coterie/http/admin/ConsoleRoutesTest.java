@@ -189,6 +189,18 @@ class ConsoleRoutesTest {
         assertThat(then.at("/keys/0/writes/stoppedPercent").asDouble()).isEqualTo(100);
     }
 
+    @Test
+    void availabilityKnowsThatFullMembersTakeNoWrites() {
+        api.isFull = true;
+
+        JsonNode forecast = api.request("GET", "/v1/cluster/availability?without=n3").json();
+
+        assertThat(forecast.get("available").asBoolean()).isFalse();
+        assertThat(forecast.at("/keys/0/reads/stoppedPercent").asDouble()).isZero();
+        assertThat(forecast.at("/keys/0/writes/reason").asText())
+                .isEqualTo("a running replica is full or still refilling");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "'without=n1,n9', no member 'n9'",

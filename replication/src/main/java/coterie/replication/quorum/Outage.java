@@ -26,8 +26,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Predicts which requests succeed while certain nodes are down, and all others are healthy. It is a
- * pure function, which counts with the requests' own {@link QuorumRules} and {@link Round}.
+ * Predicts which requests succeed while certain nodes are down, and perhaps others are full or
+ * refilling. It is a pure function, which counts with the requests' own {@link QuorumRules} and {@link Round}.
  *
  * <p>A request uses its bucket's properties, and goes to a running node that owns partitions. With
  * several regions, it must succeed in each that has such a node. A partial result is a success.
@@ -42,7 +42,28 @@ public final class Outage {
         /** Primaries and fallbacks together are too few. */
         TOO_FEW_NODES,
         /** A sloppy read may get a response, but only from nodes that never had the key. */
-        NO_PRIMARY
+        NO_PRIMARY,
+
+        /** Enough nodes run, but some of them cannot serve the request. */
+        FULL_OR_REFILLING
+    }
+
+    /**
+     * The running nodes that cannot serve every request.
+     *
+     * @param full they reject writes
+     * @param refilling for each node, the partitions in which it may lack ordinary keys
+     * @param fetchingStrongKeys they count as lacking all strong keys
+     */
+    public record Limits(
+            Set<NodeId> full,
+            Map<NodeId, Set<PartitionId>> refilling,
+            Set<NodeId> fetchingStrongKeys) {
+        public static final Limits NONE = new Limits(Set.of(), Map.of(), Set.of());
+
+        private boolean isRefilling(NodeId node, PartitionId partition) {
+            return refilling.getOrDefault(node, Set.of()).contains(partition);
+        }
     }
 
     /** A kind of request, such as the reads of one bucket. */
@@ -56,20 +77,22 @@ public final class Outage {
     private final List<NodeId> voters;
     private final boolean hasHints;
     private final Set<NodeId> down;
+    private final Limits limits;
     private final List<String> runningRegions;
 
     /** Creates the outage in which all nodes run. */
     public Outage(ClusterMetadata metadata, List<NodeId> voters, boolean hasHints) {
-        this(metadata, voters, hasHints, new TreeSet<>());
+        this(metadata, voters, hasHints, new TreeSet<>(), Limits.NONE);
     }
 
     private Outage(
-            ClusterMetadata metadata, List<NodeId> voters, boolean hasHints, Set<NodeId> down) {
+            ClusterMetadata metadata, List<NodeId> voters, boolean hasHints, Set<NodeId> down, Limits limits) {
         this.metadata = metadata;
         this.topology = metadata.membership().topology();
         this.voters = voters;
         this.hasHints = hasHints;
         this.down = down;
+        this.limits = limits;
         List<String> running =
                 ring().regions().stream()
                         .filter(region ->
@@ -84,7 +107,11 @@ public final class Outage {
     public Outage without(Collection<NodeId> nodes) {
         Set<NodeId> all = new TreeSet<>(down);
         all.addAll(nodes);
-        return new Outage(metadata, voters, hasHints, all);
+        return new Outage(metadata, voters, hasHints, all, limits);
+    }
+
+    public Outage with(Limits newLimits) {
+        return new Outage(metadata, voters, hasHints, down, newLimits);
     }
 
     public ClusterMetadata metadata() {
@@ -121,7 +148,7 @@ public final class Outage {
                     topology.writeReplicas(partition, StoredRecord.MAX_REPLICA_COUNT);
             Set<NodeId> candidates = new TreeSet<>(voters);
             candidates.addAll(
-                    replicas.stream().allMatch(this::isUp)
+                    replicas.stream().allMatch(node -> isUp(node) && !limits.full.contains(node))
                             ? replicas
                             : metadata.membership().states().keySet());
             for (NodeId node : candidates) {
@@ -148,7 +175,8 @@ public final class Outage {
     public @Nullable Obstacle toUseStrongKeys(PartitionId partition) {
         int n = metadata.strong().replicaCount();
         QuorumSpec majority = new QuorumSpec(n, ReplicaCount.Symbolic.QUORUM, Quorum.Kind.STRICT);
-        return toMeet(majority, topology.writePreferenceLists(partition, n), _ -> false);
+        return toMeet(majority, topology.writePreferenceLists(partition, n), _ -> false,
+ node -> limits.full.contains(node) || limits.fetchingStrongKeys.contains(node));
     }
 
     private @Nullable Obstacle firstObstacle(
@@ -174,7 +202,8 @@ public final class Outage {
         QuorumRules rules = rules(bucket, region);
         QuorumSpec quorum = rules.forRead(ownQuorum(rules, bucket.r()));
         PreferenceList list = writeLists(partition, quorum.n(), quorum, region).getFirst();
-        Obstacle obstacle = toMeet(quorum, List.of(list), _ -> true);
+        Predicate<NodeId> isRefilling = node -> limits.isRefilling(node, partition);
+        Obstacle obstacle = toMeet(quorum, List.of(list), _ -> true, quorum.isSloppy() ? _ -> false : isRefilling);
         if (obstacle != null) {
             return obstacle;
         }
@@ -183,9 +212,13 @@ public final class Outage {
             return toMeet(
                     quorum.forWriteBack(),
                     writeLists(partition, quorum.n(), quorum, region),
-                    _ -> false);
+                    _ -> false, _ -> false);
         }
-        return list.primaries().stream().anyMatch(this::isUp) ? null : Obstacle.NO_PRIMARY;
+        List<NodeId> running = list.primaries().stream().filter(this::isUp).toList();
+        if (running.isEmpty()) {
+            return Obstacle.NO_PRIMARY;
+        }
+        return running.stream().allMatch(isRefilling) ? Obstacle.FULL_OR_REFILLING : null;
     }
 
     private @Nullable Obstacle toWrite(
@@ -195,7 +228,7 @@ public final class Outage {
         return toMeet(
                 quorum,
                 writeLists(partition, quorum.primaryCount(), quorum, region),
-                node -> hasHints && topology.isActiveInAllRings(node));
+                node -> hasHints && topology.isActiveInAllRings(node), limits.full::contains);
     }
 
     private QuorumRules rules(BucketProperties bucket, String region) {
@@ -221,22 +254,30 @@ public final class Outage {
     }
 
     private @Nullable Obstacle toMeet(
-            QuorumSpec quorum, List<PreferenceList> lists, Predicate<NodeId> mayBeFallback) {
+            QuorumSpec quorum, List<PreferenceList> lists, Predicate<NodeId> mayBeFallback, Predicate<NodeId> isLimited) {
+        if (isMet(quorum, lists, mayBeFallback, node -> isUp(node) && !isLimited.test(node))) {
+            return null;
+        }
+        if (isMet(quorum, lists, mayBeFallback, this::isUp)) {
+            return Obstacle.FULL_OR_REFILLING;
+        }
+        return quorum.isSloppy() ? Obstacle.TOO_FEW_NODES : Obstacle.TOO_FEW_PRIMARIES;
+    }
+
+    private static boolean isMet(
+            QuorumSpec quorum, List<PreferenceList> lists, Predicate<NodeId> mayBeFallback, Predicate<NodeId> responds) {
         Round round = Round.of(lists, quorum);
         for (NodeId primary : round.primaries()) {
             round.setState(
                     Target.primary(primary),
-                    isUp(primary) ? ReplicaState.OK : ReplicaState.UNREACHABLE);
+                    responds.test(primary) ? ReplicaState.OK : ReplicaState.UNREACHABLE);
         }
         for (NodeId primary : round.primariesNeedingFallback()) {
-            Target fallback = round.nextFallbackFor(primary, mayBeFallback.and(this::isUp));
+            Target fallback = round.nextFallbackFor(primary, mayBeFallback.and(responds));
             if (fallback != null) {
                 round.setState(fallback, ReplicaState.OK);
             }
         }
-        if (round.progress() == QuorumProgress.MET) {
-            return null;
-        }
-        return quorum.isSloppy() ? Obstacle.TOO_FEW_NODES : Obstacle.TOO_FEW_PRIMARIES;
+        return round.progress() == QuorumProgress.MET;
     }
 }

@@ -1,5 +1,6 @@
 package coterie.replication.quorum;
 
+import coterie.storage.map.CounterFolding;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -109,6 +110,21 @@ class FreshnessRuleTest {
         assertThat(judge(small, withElement(small, 2, "b"), false)).isEqualTo(Result.STALE);
         assertThat(judge(large, withElement(large, 2, "b"), false)).isEqualTo(Result.STALE);
         assertThat(judge(withElement(large, 2, "b"), large, false)).isEqualTo(Result.FRESH);
+    }
+
+    @Test
+    void foldedCounterLooksLikeItsSubtotals() {
+        Siblings counter = Siblings.NONE;
+        for (int actor = 1; actor <= 3; actor++) {
+            Content entry = MapEntry.counter("hits", "", actor).toContent();
+            counter = counter.write(CausalContext.EMPTY, new Sibling(new Dot(new Actor(actor, 1), 1), 0, entry));
+        }
+        Siblings folded = CounterFolding.fold(counter, CounterFolding.listCandidates(counter, null, NOW));
+
+        assertThat(folded.values()).hasSize(1);
+        assertThat(judge(counter, folded, false)).isEqualTo(Result.FRESH);
+        assertThat(judge(folded, counter, false)).isEqualTo(Result.FRESH);
+        assertThat(judge(counter, withElement(folded, 4, "a"), false)).isEqualTo(Result.STALE);
     }
 
     @Test

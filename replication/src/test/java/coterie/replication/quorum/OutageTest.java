@@ -1,5 +1,11 @@
 package coterie.replication.quorum;
 
+import coterie.ring.RingChange;
+import coterie.replication.membership.metadata.Command;
+import java.util.stream.Collectors;
+import java.util.Objects;
+import java.util.Set;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
@@ -156,6 +162,48 @@ class OutageTest {
                 .isEqualTo(Outage.Obstacle.NO_PRIMARY);
         assertThat(withoutHints.toWrite(BucketProperties.DEFAULT, PARTITION))
                 .isEqualTo(Outage.Obstacle.TOO_FEW_NODES);
+    }
+
+    @Test
+    void fullOrRefillingReplicaStopsWhatItCannotServe() {
+        Ring ring = ring(3, 1);
+        NodeId second = ids(ring).get(1);
+        Outage outage =
+                new Outage(ClusterMetadata.initial(ring), ids(ring), true).without(ids(ring).subList(0, 1));
+        Outage full = outage.with(new Outage.Limits(Set.of(second), Map.of(), Set.of()));
+        Outage refilling =
+                outage.with(new Outage.Limits(Set.of(), Map.of(second, Set.of(PARTITION)), Set.of()));
+        BucketProperties strict = bucket(3, 2, Quorum.Kind.STRICT);
+
+        assertThat(full.toRead(strict, PARTITION)).isNull();
+        assertThat(full.toWrite(BucketProperties.DEFAULT, PARTITION)).isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
+        assertThat(refilling.toWrite(strict, PARTITION)).isNull();
+        assertThat(refilling.toRead(strict, PARTITION)).isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
+        assertThat(refilling.toRead(strict, PartitionId.of(1))).isNull();
+        assertThat(refilling.toRead(BucketProperties.DEFAULT, PARTITION)).isNull();
+        assertThat(refilling.without(ids(ring).subList(2, 3)).toRead(bucket(3, 1, Quorum.Kind.SLOPPY), PARTITION))
+                .isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
+    }
+
+    @Test
+    void duringAJoinAWriteNeedsItsQuorumInBothRings() {
+        Ring ring = ring(3, 1);
+        Member joiner = new Member(ScriptedCluster.id("n3"), "zone", 100, "r0");
+        ClusterMetadata joining =
+                ClusterMetadata.initial(ring).apply(new Command.Begin(new RingChange.Join(joiner), null)).state();
+        Ring next = Objects.requireNonNull(joining.membership().topology().extraWriteRing());
+        NodeId first = ids(ring).getFirst();
+        Outage outage = new Outage(joining, ids(ring), true).without(List.of(first, joiner.id()));
+        BucketProperties strict = bucket(3, 2, Quorum.Kind.STRICT);
+
+        Map<Boolean, List<PartitionId>> byLoss =
+                ring.partitioner().all().stream()
+                        .collect(Collectors.partitioningBy(partition ->
+                                next.preferenceList(partition, 3).primaries().containsAll(List.of(first, joiner.id()))));
+
+        assertThat(byLoss.get(true)).isNotEmpty().allMatch(partition ->
+                outage.toWrite(strict, partition) == Outage.Obstacle.TOO_FEW_PRIMARIES);
+        assertThat(byLoss.get(false)).isNotEmpty().allMatch(partition -> outage.toWrite(strict, partition) == null);
     }
 
     @Test
