@@ -203,7 +203,7 @@ final class PlainLosses {
      * because it may precede the comparison of the replicas.
      */
     boolean mayBeLost(String bucket, PartitionId partition) {
-        return rangeDamages(partition)
+        return Stream.concat(rangeDamages(partition), revivedDamages(partition))
                 .flatMap(damage ->
                         Stream.concat(
                                 damage.states.stream(),
@@ -221,6 +221,13 @@ final class PlainLosses {
     private Stream<Damage> rangeDamages(PartitionId partition) {
         return damages.stream()
                 .filter(damage -> damage.nanos >= safeAtNanos && damage.ranges.contains(partition));
+    }
+
+    /** A snapshot can bring back the marker of an old damage, while it loses the later writes. */
+    private Stream<Damage> revivedDamages(PartitionId partition) {
+        return damages.stream()
+                .filter(damage -> damage.ranges.contains(partition)
+                        && cluster.machine(damage.node).restoredAtNanos() >= safeAtNanos);
     }
 
     private static Stream<List<NodeId>> replicaSets(
