@@ -124,6 +124,7 @@ public final class DynamoDb {
                                 request.host(),
                                 request.caller(),
                                 request.hasRole(),
-                                request.auditLogger()));
+                                request.auditLogger(),
+ request.onUse()));
     }
 }

@@ -1,5 +1,6 @@
 package coterie.dynamodb;
 
+import coterie.dynamodb.operation.TableUse;
 import coterie.replication.membership.metadata.Grant.Role;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -11,6 +12,7 @@ import java.util.function.Consumer;
  * @param caller the name of the access token, or empty
  * @param hasRole whether the caller has a role on a table; thread-safe
  * @param auditLogger logs that an authorized deletion begins, and then runs a task on any thread
+ * @param onUse is told of each item or page that the request names, on any thread
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record DynamoRequest(
@@ -19,4 +21,5 @@ public record DynamoRequest(
         String host,
         String caller,
         BiPredicate<Role, String> hasRole,
-        Consumer<Runnable> auditLogger) {}
+        Consumer<Runnable> auditLogger,
+        Consumer<TableUse> onUse) {}

@@ -103,7 +103,8 @@ public final class Requests {
                 "host:1",
                 "ann",
                 isAllowed,
-                auditRecordWriter);
+                auditRecordWriter,
+ _ -> {});
     }
 
     /** The name of a response's error, or an empty string. */

@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.http.edge.UsageMeter;
 import static coterie.http.edge.ApiOperation.ADMIN;
 import static coterie.http.edge.ApiOperation.BACKUP;
 import static coterie.http.edge.ApiOperation.BUCKET_GET;
@@ -81,6 +82,7 @@ final class RouteTable {
     private final Vertx vertx;
     private final HttpApi.Dependencies dependencies;
     private final RequestMeter meter;
+    private final UsageMeter usage;
     private final RouterBuilder routes;
     private final AdmissionControl admission;
     private final ListRoute listRoute;
@@ -95,6 +97,7 @@ final class RouteTable {
         this.dependencies = dependencies;
         this.routing = new RoutingHeaders(dependencies.cluster(), dependencies.clusterId());
         this.meter = edge.meter();
+        this.usage = edge.usage();
         this.routes = edge.routes();
         this.admission = edge.admission();
         this.listRoute =
@@ -381,6 +384,7 @@ final class RouteTable {
                         dependencies.samples(),
                         dependencies.gate(),
                         meter,
+                        usage,
                         repair)
                 .registerWith(members);
         ReportRoutes reports =
@@ -390,6 +394,7 @@ final class RouteTable {
                         vertx.createSharedWorkerExecutor("reports", 1));
         routes.at("/v1/cluster/safety", on(GET, STATUS, withoutQueryParameters(reports::safety)));
         routes.at("/v1/cluster/load", on(GET, STATUS, withoutQueryParameters(reports::load)));
+        routes.at("/v1/cluster/usage", on(GET, STATUS, withoutQueryParameters(reports::usage)));
         routes.at("/v1/cluster/storage", on(GET, STATUS, withoutQueryParameters(reports::storage)));
         routes.at("/v1/buckets", on(GET, STATUS, withoutQueryParameters(reports::buckets)));
         QuorumRoutes quorums =

@@ -1,14 +1,16 @@
 package coterie.telemetry;
 
+import java.util.List;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The logging and tracing settings.
+ * The settings of logs, traces and metrics.
  *
  * @param auditFile null if the audit log goes only to standard error
  * @param tracesEndpoint the endpoint for traces, or null to use the OTEL_* variables
  * @param isTracedPercentSet whether {@code tracedPercent} overrides OTEL_TRACES_SAMPLER
+ * @param meteredBuckets the buckets and tables that have metrics of their own
  */
 public record TelemetrySettings(
         String level,
@@ -16,4 +18,5 @@ public record TelemetrySettings(
         @Nullable Path auditFile,
         @Nullable String tracesEndpoint,
         int tracedPercent,
-        boolean isTracedPercentSet) {}
+        boolean isTracedPercentSet,
+        List<String> meteredBuckets) {}

@@ -3,6 +3,7 @@
 import { sendChecked, fetchJson, hasRole, pathOf, queryString } from "./api.js";
 import { taskHandler, card, field, h, latestOnlyLoader, note, options, show, table } from "./dom.js";
 import { stalenessCard } from "./staleness.js";
+import { loweredQuorumNotes } from "./usage.js";
 import { TRIAL_BUCKET } from "./trial.js";
 import { readKey } from "./values.js";
 import { formatCount, maxReplicaCount, formatNumber, rangeFromOne } from "./words.js";
@@ -139,9 +140,9 @@ export function advisorView() {
       ...(bucket && { bucket }),
     });
     return adviceLoader(
-      () => Promise.all([fetchJson(`v1/advice?${query}`), fetchJson("v1/cluster/staleness")]),
-      ([advice, staleness]) => {
-        show(headline, recommendation(advice));
+      () => Promise.all([fetchJson(`v1/advice?${query}`), fetchJson("v1/cluster/staleness"), fetchJson("v1/cluster/usage")]),
+      ([advice, staleness, usage]) => {
+        show(headline, recommendation(advice), loweredQuorumNotes(usage, bucket));
         show(settingsPanel, advice.cheapest && settingsCard(advice, bucket !== ""));
         show(stalenessPanel, stalenessCard(staleness));
       },

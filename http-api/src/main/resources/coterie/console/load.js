@@ -1,6 +1,8 @@
 // The Load view. Nodes report only cumulative counters; this module computes rates and keeps a short history of them.
-/** @import {LoadCounters, Load, View} from "./types.js" */
-import { card, h, note, show, svg, table } from "./dom.js";
+/** @import {LoadCounters, Load, Usage, View} from "./types.js" */
+import { fetchJson } from "./api.js";
+import { card, h, latestOnlyLoader, note, show, svg, table } from "./dom.js";
+import { bucketsCard, hotKeysCard } from "./usage.js";
 import { memberColour, formatDuration, memberLabel, formatNumber } from "./words.js";
 
 const HISTORY_MILLIS = 300_000;
@@ -127,11 +129,26 @@ function chart(title, metric) {
 
 /** @returns {View} */
 export function loadView() {
-  const element = h("div", { class: "stack" });
+  const nodesPanel = h("div", { class: "stack" });
+  const usageErrors = h("div");
+  const usagePanel = h("div", { class: "stack" });
+  const usageLoader = latestOnlyLoader(usageErrors);
+  /** @type {?Usage} */
+  let earlierUsage = null;
   const COLUMNS = /** @type {const} */ (["reads", "writes", "p50", "p99", "failures", "overloaded", "cpuPercent"]);
   return {
-    element,
+    element: h("div", { class: "stack" }, nodesPanel, usageErrors, usagePanel),
+    onOpen() {
+      earlierUsage = null;
+    },
     update() {
+      usageLoader(
+        () => fetchJson("v1/cluster/usage"),
+        (/** @type {Usage} */ usage) => {
+          show(usagePanel, bucketsCard(earlierUsage, usage), hotKeysCard(usage));
+          earlierUsage = usage;
+        },
+      );
       const rows = [...historyByNode].map(([id, { state, rates }]) => {
         const latestRates = rates.at(-1);
         return [
@@ -143,7 +160,7 @@ export function loadView() {
       });
       const processIds = new Set([...historyByNode.values()].map((node) => node.counts?.pid).filter(Boolean));
       show(
-        element,
+        nodesPanel,
         card(
           "Current load",
           table(

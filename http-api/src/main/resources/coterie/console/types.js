@@ -39,6 +39,14 @@
  *   atMostPercent: number, oldestMissedMillis: ?number}} StalenessRow
  * @typedef {{minutes: number, checkPercents: number[], rows: StalenessRow[], notReporting: string[], paused: string[],
  *   restarted: string[], regional: boolean}} Staleness
+ * @typedef {{node: string, serial: number, requests: number, failures: number, bytes: number,
+ *   micros: number}} UsageCount
+ * @typedef {{space: string, bucket: ?string, caller: ?string, kind: string, quorum: ?string, required: number,
+ *   n: number, lowered: boolean, counts: UsageCount[]}} UsageRow
+ * @typedef {{space: string, bucket: ?string, key: string, readsPerSecond: number, writesPerSecond: number,
+ *   sharePercent: number, meanBytes: number, siblings: number, replicas: string[]}} HotKey
+ * @typedef {{nodes: {id: string, startedMillis: number, uptimeMillis: number}[], notReporting: string[],
+ *   rows: UsageRow[], keys: HotKey[]}} Usage
  * @typedef {{wish: {n: number}, samples: number, samplesNeeded: number, settings: Setting[],
  *   recommended?: ?Setting, cheapest: ?Setting, warning: ?string, command: ?string}} Advice
  * @typedef {{millis: string, from: string, to: ?string, lost: boolean, text: string}} ScenarioStep

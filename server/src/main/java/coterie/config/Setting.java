@@ -300,6 +300,11 @@ public enum Setting {
             Topic.OPERATION,
             Range.numbers(0, 100).withDefault("1"),
             "the percentage of requests without a traceparent that are traced"),
+    METRICS_BUCKETS(
+            "metrics.buckets",
+            Topic.OPERATION,
+            Range.describedAs("up to 100 names, with commas"),
+            "the buckets and tables that get metrics of their own; every role can read those"),
     READS_CHECK_PERCENT(
             "reads.check-percent",
             Topic.OPERATION,

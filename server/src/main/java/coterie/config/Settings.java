@@ -1,5 +1,10 @@
 package coterie.config;
 
+import coterie.ring.Key;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.Objects;
+import java.util.List;
 import coterie.http.edge.ClientLimits;
 import coterie.http.edge.TrustedProxies;
 import coterie.replication.shard.HintSettings;
@@ -51,6 +56,8 @@ public record Settings(
         boolean defersUpgradeFinalization) {
 
     private static final long SIBLINGS_TO_VALUE_SIZE_LIMIT_RATIO = 10;
+    private static final int MAX_METERED_BUCKETS = 100;
+    private static final Pattern TABLE_NAME = Pattern.compile("[A-Za-z0-9._-]{3,255}");
 
     /** When an acknowledged write becomes durable. */
     public enum Durability {
@@ -258,7 +265,23 @@ public record Settings(
                 values.path(Setting.LOG_AUDIT_FILE),
                 traces,
                 values.number(Setting.TRACES_PERCENT),
-                values.sources().has(Setting.TRACES_PERCENT));
+                values.sources().has(Setting.TRACES_PERCENT),
+                meteredBuckets(values));
+    }
+
+    private static List<String> meteredBuckets(SettingValues values) {
+        String list = Objects.requireNonNullElse(values.sources().text(Setting.METRICS_BUCKETS), "");
+        List<String> names =
+                Stream.of(list.split(",", -1)).map(String::strip).filter(name -> !name.isEmpty()).distinct().toList();
+        if (names.size() > MAX_METERED_BUCKETS) {
+            values.reject(Setting.METRICS_BUCKETS, "has " + names.size() + " names, but the limit is " + MAX_METERED_BUCKETS);
+        }
+        for (String name : names) {
+            if (!Key.isClientBucket(name) && !TABLE_NAME.matcher(name).matches()) {
+                values.reject(Setting.METRICS_BUCKETS, "contains '" + name + "', which is no name of a bucket or a table");
+            }
+        }
+        return names;
     }
 
     private static boolean isUrl(String text) {

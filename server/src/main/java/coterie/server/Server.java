@@ -1,5 +1,6 @@
 package coterie.server;
 
+import coterie.telemetry.Meters;
 import coterie.advice.WriteSampler;
 import coterie.config.HostNames;
 import coterie.config.NodeIdentity;
@@ -196,6 +197,7 @@ public final class Server {
 
     private HttpListener createHttpListener(HttpApi.Dependencies dependencies) {
         HttpEdge edge = HttpApi.create(vertx, dependencies);
+        edge.usage().export(settings.telemetry().meteredBuckets(), new Meters(dependencies.registry()));
         edge.mount(new DynamoEndpoint(dynamoDb::execute, edge, dependencies));
         return new HttpListener(edge, security.httpTlsOptions());
     }

@@ -1,5 +1,9 @@
 package coterie.cli.monitor;
 
+import java.util.concurrent.CompletableFuture;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.ApiClient;
 import static coterie.cli.monitor.OutageOptions.parameter;
 
 import coterie.advice.Advice;
@@ -57,6 +61,28 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
 
     public AdviseCommand() {
         super("/v1/advice", Advice.class);
+    }
+
+    @Override
+    public Integer call() {
+        // Beside the advice, so that a frozen member delays the command only once.
+        ApiClient api = client();
+        CompletableFuture<List<String>> warnings =
+                CompletableFuture.supplyAsync(() -> loweredQuorums(api), Thread::startVirtualThread);
+        Integer status = super.call();
+        warnings.join().forEach(text -> System.err.println("coterie: warning: " + text));
+        return status;
+    }
+
+    /** Nodes before 0.8 lack the route, and the advice is useful without it. */
+    private List<String> loweredQuorums(ApiClient api) {
+        try {
+            return UsageText.loweredQuorums(UsageText.fetch(api), bucket);
+        } catch (UnreachableException | ProblemException e) {
+            return (e instanceof ProblemException problem && problem.isMissingRoute())
+                    ? List.of()
+                    : List.of("the callers' own quorums are unknown: " + e.getMessage());
+        }
     }
 
     @Override

@@ -1,5 +1,7 @@
 package coterie.cli.monitor;
 
+import java.util.Collection;
+import coterie.console.Usage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.cli.api.ApiClient;
@@ -31,7 +33,8 @@ import picocli.CommandLine.Spec;
         name = "top",
         description = {
             "Shows the load of each member continuously.",
-            "Latencies are the upper bounds of histogram buckets."
+            "Latencies are the upper bounds of histogram buckets.",
+            "--buckets and --keys show who causes the load instead."
         },
         footer = "coterie top --interval 5s",
         mixinStandardHelpOptions = true)
@@ -62,6 +65,15 @@ public final class TopCommand implements Subcommand {
             description = "exit after this many updates (default: never)")
     private long count = Long.MAX_VALUE;
 
+    @Option(names = "--buckets", description = "show the load by bucket, caller, kind of request and quorum")
+    private boolean showsBuckets;
+
+    @Option(names = "--keys", description = "show the most used keys of the last minute")
+    private boolean showsKeys;
+
+    @Option(names = "--rows", paramLabel = "N", description = "the most rows of --buckets and --keys (default: 20)")
+    private int maxRows = 20;
+
     private final Map<String, ApiClient> nodes = new ConcurrentHashMap<>();
     private final Map<String, String> connectionErrors = new ConcurrentSkipListMap<>();
 
@@ -71,6 +83,43 @@ public final class TopCommand implements Subcommand {
             throw new ParameterException(
                     command.commandLine(), "--count '" + count + "' is less than 0");
         }
+        if (maxRows < 1) {
+            throw new ParameterException(
+                    command.commandLine(), "--rows '" + maxRows + "' is less than 1");
+        }
+        if (showsBuckets || showsKeys) {
+            showUsage();
+        } else {
+            showMembers();
+        }
+        return 0;
+    }
+
+    private void showUsage() throws InterruptedException {
+        ApiClient api = client.client();
+        Usage previous = UsageText.fetch(api);
+        for (long update = 0; update < count; update++) {
+            Thread.sleep(interval);
+            Usage current = UsageText.fetch(api);
+            List<String> lines = new ArrayList<>();
+            if (showsBuckets) {
+                lines.addAll(UsageText.buckets(previous, current, maxRows));
+            }
+            if (showsBuckets && showsKeys) {
+                lines.add("");
+            }
+            if (showsKeys) {
+                lines.addAll(UsageText.keys(current, maxRows));
+            }
+            show(update, lines,
+                    current.notReporting().isEmpty()
+                            ? List.of()
+                            : List.of("not reporting, because they are down or older: " + String.join(", ", current.notReporting())));
+            previous = current;
+        }
+    }
+
+    private void showMembers() throws InterruptedException {
         ApiClient api = new ApiClient(client.builder().timeout(TIMEOUT).build());
         SortedMap<String, String> members = api.memberAddresses();
         MemberClients clients = client.memberClients(api);
@@ -82,16 +131,17 @@ public final class TopCommand implements Subcommand {
             for (String id : members.keySet()) {
                 rows.add(Row.of(id, previous.get(id), current.get(id)));
             }
-            System.out.print(
-                    StandardOutput.isTerminal() ? "\u001b[H\u001b[2J" : update > 0 ? "\n" : "");
-            lines(rows).forEach(System.out::println);
-            connectionErrors
-                    .values()
-                    .forEach(text -> System.err.println("coterie: warning: " + text));
-            StandardOutput.requireNoWriteError();
+            show(update, lines(rows), connectionErrors.values());
             previous = current;
         }
-        return 0;
+    }
+
+    private static void show(long update, List<String> lines, Collection<String> warnings) {
+        System.out.print(
+                StandardOutput.isTerminal() ? "\u001b[H\u001b[2J" : update > 0 ? "\n" : "");
+        lines.forEach(System.out::println);
+        warnings.forEach(text -> System.err.println("coterie: warning: " + text));
+        StandardOutput.requireNoWriteError();
     }
 
     private Map<String, MetricsScrape> scrape(MemberClients clients, Map<String, String> members) {

@@ -69,8 +69,7 @@ final class BatchOperation {
                     List<Key> keys =
                             actions.stream()
                                     .map(action ->
-                                            action.validatedStorageKey(
-                                                    tables.apply(action.tableName())))
+                                            call.prepare(action, tables.apply(action.tableName())))
                                     .toList();
                     return run(
                             keys,
@@ -162,7 +161,7 @@ final class BatchOperation {
      */
     private Mutation toMutation(WriteAction action, Table table) {
         table.keyAttributes().forEach(key -> key.check(action.attributes().get(key.name())));
-        return action.toMutation(table, usage);
+        return call.prepare(action, table, usage);
     }
 
     private CompletableFuture<Void> writeItem(WriteAction action, Mutation mutation) {

@@ -1,5 +1,7 @@
 package coterie.dynamodb.operation;
 
+import coterie.dynamodb.store.Mutation;
+import coterie.ring.Key;
 import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -35,7 +37,8 @@ public record Invocation(
         String host,
         String caller,
         BiPredicate<Role, String> hasRole,
-        Consumer<Runnable> auditLogger) {
+        Consumer<Runnable> auditLogger,
+        Consumer<TableUse> onUse) {
 
     /**
      * Completes once the request is written to the audit log, so that it is recorded even if the
@@ -60,6 +63,20 @@ public record Invocation(
                             name));
         }
         return name;
+    }
+
+    /** Checks a read against its table, reports it, and returns the key to read. */
+    Key prepare(ReadAction action, Table table) {
+        Key key = action.validatedStorageKey(table);
+        onUse.accept(TableUse.of(table, TableUse.Kind.READ, key, action.key()));
+        return key;
+    }
+
+    /** Checks a write against its table, and reports it. */
+    Mutation prepare(WriteAction action, Table table, CapacityUsage usage) {
+        Mutation mutation = action.toMutation(table, usage);
+        onUse.accept(TableUse.of(table, TableUse.Kind.WRITE, mutation.key(), action.attributes()));
+        return mutation;
     }
 
     /** The {@code TableName} as it was sent. */

@@ -15,7 +15,7 @@ final class ItemOperations {
     static CompletableFuture<ObjectNode> get(Invocation call) {
         ReadAction action = ReadAction.parse(call.request());
         return call.authorizeAndLoadTable(Role.READ)
-                .thenCompose(table -> call.scope().readItem(action.validatedStorageKey(table)))
+                .thenCompose(table -> call.scope().readItem(call.prepare(action, table)))
                 .thenApply(stored -> {
                     CapacityUsage usage = new CapacityUsage(call.request());
                     usage.recordRead(
@@ -33,7 +33,7 @@ final class ItemOperations {
         return call.authorizeAndLoadTable(Role.WRITE)
                 .thenCompose(table ->
                         call.store()
-                                .write(call.scope(), action.toMutation(table, usage))
+                                .write(call.scope(), call.prepare(action, table, usage))
                                 .thenApply(change -> {
                                     usage.recordWrite(
                                             action.tableName(), table, action.attributes(), change);

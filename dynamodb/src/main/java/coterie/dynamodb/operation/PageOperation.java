@@ -1,5 +1,8 @@
 package coterie.dynamodb.operation;
 
+import static java.util.Objects.requireNonNull;
+import coterie.dynamodb.table.StorageKeys;
+import coterie.ring.Key;
 import static coterie.dynamodb.value.DynamoException.invalidParameter;
 import static coterie.dynamodb.value.DynamoException.validation;
 
@@ -115,6 +118,7 @@ final class PageOperation {
         if (index != null && index.isGlobal()) {
             checkProjected(index);
         }
+        call.onUse().accept(use(pageRequest, keys));
         PageReader reader = call.store().reader(call.scope(), pageRequest);
         CompletableFuture<PageReader.Page> page =
                 keys == null
@@ -126,6 +130,19 @@ final class PageOperation {
                                 keys.sortKeys(),
                                 !request.path("ScanIndexForward").asBoolean(true));
         return page.thenApply(result -> response(pageRequest, result));
+    }
+
+    private TableUse use(PageRequest page, @Nullable QueryKeys keys) {
+        Index index = page.index();
+        // A global index has partition keys of its own.
+        String prefix = (index != null && index.isGlobal()) ? index.name() + ": " : "";
+        return new TableUse(
+                page.table().name(),
+                TableUse.Kind.PAGE,
+                keys == null ? null : Key.of(page.bucket(), StorageKeys.prefix(keys.partitionKey())),
+                () -> prefix + TableUse.describe(page.keyAttributes(),
+                        name -> requireNonNull(expressions.keyConditions().get(name)).values().getFirst()),
+                0);
     }
 
     private Index index(Table table, String name) {

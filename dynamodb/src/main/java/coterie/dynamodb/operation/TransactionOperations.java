@@ -33,8 +33,7 @@ final class TransactionOperations {
                                 mapOrCancel(
                                         actions,
                                         action ->
-                                                action.validatedStorageKey(
-                                                        tables.apply(action.tableName())))))
+                                                call.prepare(action, tables.apply(action.tableName())))))
                 .thenApply(items -> {
                     CapacityUsage usage = new CapacityUsage(call.request());
                     ObjectNode response = DynamoJson.object();
@@ -70,8 +69,7 @@ final class TransactionOperations {
                             mapOrCancel(
                                     actions,
                                     action ->
-                                            action.toMutation(
-                                                    tables.apply(action.tableName()), usage));
+                                            call.prepare(action, tables.apply(action.tableName()), usage));
                     return call.store()
                             .transact(call.scope(), mutations, token)
                             .thenApply(result -> response(actions, tables, result, usage));

@@ -24,7 +24,7 @@ public record PageRequest(
         return index == null ? table.keyAttributes() : index.keyAttributes();
     }
 
-    String bucket() {
+    public String bucket() {
         return StorageKeys.bucket(index == null ? table.id() : index.id());
     }
 

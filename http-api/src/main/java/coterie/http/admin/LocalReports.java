@@ -1,5 +1,7 @@
 package coterie.http.admin;
 
+import coterie.console.UsageReport;
+import coterie.http.edge.UsageMeter;
 import coterie.advice.WriteSample;
 import coterie.console.MemberReports;
 import coterie.console.SafetyAssessment;
@@ -46,6 +48,7 @@ public record LocalReports(
         Supplier<List<WriteSample>> samples,
         ReadinessGate gate,
         RequestMeter meter,
+        UsageMeter usage,
         RepairRoutes repairRoutes) {
 
     static final MemberReports.Topic<BucketNames> BUCKETS =
@@ -69,6 +72,7 @@ public record LocalReports(
         reports.register(
                 TrafficReport.TOPIC,
                 () -> CompletableFuture.completedFuture(meter.trafficReport(status.uptime())));
+        reports.register(UsageReport.TOPIC, () -> onWorker(usage::report));
         reports.register(SafetyReport.TOPIC, this::safety);
         reports.register(StorageReport.TOPIC, this::storage);
         reports.register(SAMPLES, () -> onWorker(() -> samples.get().toArray(WriteSample[]::new)));

@@ -1,5 +1,8 @@
 package coterie.http.admin;
 
+import java.util.TreeMap;
+import coterie.console.UsageReport;
+import coterie.console.Usage;
 import coterie.console.MemberReports;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.console.SafetyAssessment;
@@ -29,7 +32,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the endpoints that aggregate reports from all members: safety, load, storage and bucket
+ * Handles the endpoints that aggregate reports from all members: safety, load, usage, storage and bucket
  * names.
  *
  * @param worker a single thread, so that aggregation never uses more than one core or delays the
@@ -89,6 +92,15 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
                                             id.value(), response.stateName(), response.report())));
                     return Map.of("nodes", nodes);
                 });
+    }
+
+    public void usage(HttpExchange exchange) {
+        Credential caller = exchange.telemetry().caller();
+        gatherAndRespond(exchange, UsageReport.TOPIC, responses -> {
+            SortedMap<String, @Nullable UsageReport> byMember = new TreeMap<>();
+            responses.forEach((id, response) -> byMember.put(id.value(), response.report()));
+            return Usage.of(cluster.metadata(), byMember, caller);
+        });
     }
 
     public void storage(HttpExchange exchange) {

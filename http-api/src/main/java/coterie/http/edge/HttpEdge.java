@@ -85,7 +85,7 @@ public final class HttpEdge {
         this.idleTimeout = limits.idleTimeout();
         this.meter = new RequestMeter(meters);
         this.admission = new AdmissionControl(cluster, meter);
-        this.sinks = new RequestTelemetry.Sinks(meter, cluster, spans, new UnknownHeaders(headers));
+        this.sinks = new RequestTelemetry.Sinks(meter, new UsageMeter(cluster), cluster, spans, new UnknownHeaders(headers));
         this.clientQuotas = new ClientQuotas(limits, maxValueBytes, meters);
         RequestFilter filter =
                 new RequestFilter(
@@ -166,6 +166,10 @@ public final class HttpEdge {
 
     public RequestMeter meter() {
         return meter;
+    }
+
+    public UsageMeter usage() {
+        return sinks.usage();
     }
 
     public AdmissionControl admission() {

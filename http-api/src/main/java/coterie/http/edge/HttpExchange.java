@@ -331,6 +331,7 @@ public final class HttpExchange implements Completable<Void> {
             sendProblem(rejection);
             return;
         }
+        telemetry.setResponseBytes(status < 400 ? body.length : 0);
         respond(status, contentType, body);
         markFinished(status);
     }

@@ -44,6 +44,7 @@ public final class RequestTelemetry {
     /** The telemetry sinks that all requests share. */
     record Sinks(
             RequestMeter meter,
+            UsageMeter usage,
             ClusterView cluster,
             @Nullable Spans spans,
             UnknownHeaders unknownHeaders) {}
@@ -60,6 +61,10 @@ public final class RequestTelemetry {
     private volatile @Nullable String auditedAction;
     private @Nullable RequestTrace trace;
     private @Nullable RequestExplanation explanation;
+    private List<Use> uses = List.of();
+    private long responseBytes;
+    private int siblingCount;
+    private boolean isThrottled;
 
     RequestTelemetry(
             Sinks sinks,
@@ -93,6 +98,37 @@ public final class RequestTelemetry {
 
     public void setCaller(Credential credential) {
         caller = credential;
+    }
+
+    /** Says what the request asks for. Call it before admission, so that a shed request counts. */
+    public void setUse(@Nullable Use use) {
+        uses = use == null ? List.of() : List.of(use);
+    }
+
+    /** For a request with several keys, each of which counts as an operation. */
+    public void setUses(List<Use> all) {
+        uses = all;
+    }
+
+    public void setSiblingCount(int count) {
+        siblingCount = count;
+    }
+
+    /** For an API that reports overload without the status 429. */
+    public void markThrottled() {
+        isThrottled = true;
+    }
+
+    void setResponseBytes(long bytes) {
+        responseBytes = bytes;
+    }
+
+    /** Counts one operation: the whole request, or a part of it. */
+    void recordUse(Use use, int status, long nanos, long readBytes, int siblings) {
+        if (caller != null && UsageMeter.isCounted(status)) {
+            boolean hasFailed = isThrottled || UsageMeter.isFailure(status);
+            sinks.usage().record(use, caller.name(), new UsageMeter.Outcome(hasFailed, nanos, readBytes, siblings));
+        }
     }
 
     /** Audits a request whose path does not show what it changes. Callable on any thread. */
@@ -204,6 +240,9 @@ public final class RequestTelemetry {
     void recordEnd(int status) {
         long nanos = elapsedNanos();
         sinks.meter().recordResponse(request.method(), operation, status, nanos);
+        for (int i = 0; i < uses.size(); i++) {
+            recordUse(uses.get(i), status, nanos, responseBytes / uses.size(), siblingCount);
+        }
         if (span != null) {
             span.end(request.method().name(), status, steps());
         }

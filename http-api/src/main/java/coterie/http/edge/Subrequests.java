@@ -31,6 +31,12 @@ public final class Subrequests<R extends Subrequests.Result> {
 
         /** The size of the values that it holds. */
         long bytes();
+
+        /** The size of the values that it returns to the client. */
+        long valueBytes();
+
+        /** How many siblings the key has, or 0 if that is unknown. */
+        int siblingCount();
     }
 
     /** One request. */
@@ -39,6 +45,9 @@ public final class Subrequests<R extends Subrequests.Result> {
         @Nullable Key key();
 
         ApiOperation operation();
+
+        /** Null if the request is invalid or not allowed. */
+        @Nullable Use use();
 
         /**
          * Starts the request. The listener is called once, on any thread.
@@ -224,8 +233,12 @@ public final class Subrequests<R extends Subrequests.Result> {
             lastSlotByKey.remove(key);
         }
         RequestMeter meter = exchange.meter();
-        meter.recordOperation(
-                slot.request.operation(), result.status(), System.nanoTime() - slot.startedNanos);
+        long nanos = System.nanoTime() - slot.startedNanos;
+        meter.recordOperation(slot.request.operation(), result.status(), nanos);
+        Use use = slot.request.use();
+        if (use != null) {
+            exchange.telemetry().recordUse(use, result.status(), nanos, result.valueBytes(), result.siblingCount());
+        }
         Problem problem = result.problem();
         if (problem != null) {
             meter.recordRejection(problem.code());

@@ -1,5 +1,7 @@
 package coterie.http.keys;
 
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Kind;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
 import coterie.http.edge.BodyReader;
@@ -90,9 +92,9 @@ public record BatchRoute(
     }
 
     /** A parsed request, which still needs authorization and the options of its bucket. */
-    private record Parsed(@Nullable Key key, ApiOperation operation, Supplier<Action> action) {}
+    private record Parsed(@Nullable Key key, ApiOperation operation, Supplier<Item> item) {}
 
-    private record Item(@Nullable Key key, ApiOperation operation, Action action)
+    private record Item(@Nullable Key key, ApiOperation operation, @Nullable Use use, Action action)
             implements Subrequests.Subrequest<KeyResult> {
 
         @Override
@@ -133,7 +135,7 @@ public record BatchRoute(
             try {
                 key = entry.fields().ordinaryKey();
             } catch (RequestRejectedException e) {
-                return new Parsed(null, operation, () -> failure(null, e));
+                return new Parsed(null, operation, () -> failure(null, operation, e));
             }
             boolean isRead = operation == ApiOperation.GET;
             try {
@@ -143,7 +145,7 @@ public record BatchRoute(
                 KeyWrite write = parseWrite(key, entry);
                 Boolean overwrite = entry.fields().overwrite();
                 return new Parsed(
-                        key, operation, () -> action(key, isRead, context, write, overwrite));
+                        key, operation, () -> item(key, operation, context, write, overwrite));
             } catch (RequestRejectedException e) {
                 return new Parsed(
                         key,
@@ -151,7 +153,7 @@ public record BatchRoute(
                         () -> {
                             // A missing role or a bad header takes precedence.
                             var _ = authorizeAndGetOptions(key, isRead);
-                            return failure(key, e);
+                            return failure(key, operation, e);
                         });
             }
         }
@@ -171,18 +173,16 @@ public record BatchRoute(
         }
 
         private void add(Parsed request) {
-            Action action;
             try {
-                action = request.action().get();
+                items.add(request.item().get());
             } catch (RequestRejectedException e) {
-                action = failure(request.key(), e);
+                items.add(failure(request.key(), request.operation(), e));
             }
-            items.add(new Item(request.key(), request.operation(), action));
         }
 
-        private static Action failure(@Nullable Key key, RequestRejectedException rejection) {
+        private static Item failure(@Nullable Key key, ApiOperation operation, RequestRejectedException rejection) {
             KeyResult result = KeyResult.failed(key, rejection.problem());
-            return (_, listener) -> listener.accept(result);
+            return new Item(key, operation, null, (_, listener) -> listener.accept(result));
         }
 
         private RequestHeaders authorizeAndGetOptions(Key key, boolean isRead) {
@@ -196,22 +196,22 @@ public record BatchRoute(
                                     .parseOptions(exchange, cacheKey.bucket(), cacheKey.kind()));
         }
 
-        private Action action(
+        private Item item(
                 Key key,
-                boolean isRead,
+                ApiOperation operation,
                 ContextTokens.@Nullable ClientContext context,
                 KeyWrite write,
                 @Nullable Boolean overwrite) {
+            boolean isRead = operation == ApiOperation.GET;
             RequestHeaders requested = authorizeAndGetOptions(key, isRead).withOverwrite(overwrite);
             RequestHeaders options =
                     repeatedKeys.contains(key) ? requested.withoutAttempt() : requested;
+            KeyOperations keys = route.keyOperations();
             return isRead
-                    ? (timeoutNanos, listener) ->
-                            route.keyOperations()
-                                    .read(key, context, options, timeoutNanos, listener)
-                    : (timeoutNanos, listener) ->
-                            route.keyOperations()
-                                    .write(key, write, context, options, timeoutNanos, listener);
+                    ? new Item(key, operation, keys.use(key, Kind.READ, options),
+                            (timeoutNanos, listener) -> keys.read(key, context, options, timeoutNanos, listener))
+                    : new Item(key, operation, keys.use(key, write, options),
+                            (timeoutNanos, listener) -> keys.write(key, write, context, options, timeoutNanos, listener));
         }
 
         private KeyWrite parseMapUpdate(Key key, KeyEntry fields) {

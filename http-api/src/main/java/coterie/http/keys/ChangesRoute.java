@@ -1,5 +1,8 @@
 package coterie.http.keys;
 
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Space;
+import coterie.console.UsageReport.Kind;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.http.edge.HttpExchange;
@@ -51,6 +54,8 @@ public final class ChangesRoute {
                         exchange.headers(),
                         target,
                         watches.cluster().ring().partitioner().partitions());
+        Space space = request.filter().forRegisters() ? Space.STRONG : Space.ORDINARY;
+        exchange.telemetry().setUse(Use.of(space, request.filter().bucket(), Kind.WAIT));
         boolean isStream = exchange.isEventStream();
         Subscription subscription = new Subscription(exchange, isStream);
         if (isStream || request.waitNanos() > 0) {

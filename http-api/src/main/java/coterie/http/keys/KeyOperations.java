@@ -1,5 +1,8 @@
 package coterie.http.keys;
 
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Space;
+import coterie.console.UsageReport.Kind;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
@@ -44,6 +47,24 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             exchange.header(RequestHeaders.SESSION, "1");
         }
         return kind == RequestKind.WRITE ? options.withWriteOptions(exchange.headers()) : options;
+    }
+
+    /** Describes a read for the usage meter. */
+    @Nullable Use use(Key key, Kind kind, RequestHeaders options) {
+        return options.applyTo(Use.of(Space.ORDINARY, key, kind, 0), cluster);
+    }
+
+    /** Describes a write for the usage meter. */
+    @Nullable Use use(Key key, KeyWrite action, RequestHeaders options) {
+        long bytes =
+                switch (action) {
+                    case KeyWrite.Store store -> store.value().sizeBytes();
+                    case KeyWrite.UpdateMap(MapUpdate update) ->
+                            update.added().stream().mapToLong(entry -> entry.field().length() + entry.text().length()).sum();
+                    case KeyWrite.Restore restore -> restore.values().stream().mapToLong(Value::sizeBytes).sum();
+                    case KeyWrite.Touch _, KeyWrite.StoreTouched _ -> 0;
+                };
+        return options.applyTo(Use.of(Space.ORDINARY, key, Kind.WRITE, bytes), cluster);
     }
 
     void get(

@@ -60,6 +60,24 @@ record KeyResult(
         return siblings == null ? 0 : siblings.heapBytes();
     }
 
+    @Override
+    public long valueBytes() {
+        return siblings == null ? 0 : siblings.sizeBytes();
+    }
+
+    @Override
+    public int siblingCount() {
+        if (siblings != null) {
+            return countSiblings(siblings);
+        }
+        return written == null ? 0 : written.siblingCount();
+    }
+
+    /** The entries of a map do not count. */
+    static int countSiblings(Siblings siblings) {
+        return (siblings.isAbsent() || siblings.hasMapEntries()) ? 0 : siblings.values().size();
+    }
+
     /** The value of {@code Coterie-Partial-Read}. */
     static String label(PartialRead read) {
         return switch (read) {

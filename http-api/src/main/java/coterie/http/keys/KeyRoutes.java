@@ -1,5 +1,8 @@
 package coterie.http.keys;
 
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Space;
+import coterie.console.UsageReport.Kind;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.Expiry;
@@ -61,6 +64,11 @@ public final class KeyRoutes {
         if (waitNanos > 0 && replica != null) {
             throw RequestRejectedException.badRequest("wait cannot be combined with replica");
         }
+        exchange.telemetry()
+                .setUse(
+                        replica == null
+                                ? keyOperations.use(key, waitNanos > 0 ? Kind.WAIT : Kind.READ, options)
+                                : Use.of(Space.ORDINARY, key, Kind.READ, 0));
         if (waitNanos > 0) {
             watch(exchange, key, context, options, waitNanos);
             return;
@@ -131,6 +139,9 @@ public final class KeyRoutes {
         if (exchange.isDone()) {
             exchange.abandon();
             return;
+        }
+        if (outcome instanceof ReadOutcome.Read read) {
+            exchange.telemetry().setSiblingCount(KeyResult.countSiblings(read.siblings()));
         }
         if (outcome instanceof ReadOutcome.Read read
                 && read.siblings().heapBytes() >= Offload.MIN_BYTES
@@ -268,6 +279,7 @@ public final class KeyRoutes {
             ContextTokens.@Nullable ClientContext context,
             RequestHeaders options,
             @Nullable BodyReader body) {
+        exchange.telemetry().setUse(keyOperations.use(key, action, options));
         admission.admit(
                 exchange,
                 options.timeoutNanos(),
@@ -306,6 +318,7 @@ public final class KeyRoutes {
             ReadResponseWriter.addReceiptHeaders(exchange, written.receipt());
             Expiry.addResponseHeader(exchange, result.expiresAtMillis());
             if (written.siblingCount() > 0) {
+                exchange.telemetry().setSiblingCount(written.siblingCount());
                 exchange.header(RequestHeaders.SIBLINGS, Integer.toString(written.siblingCount()));
             }
             ReadResponseWriter.addPartialHeaders(

@@ -1,5 +1,9 @@
 package coterie.http.keys;
 
+import java.util.Objects;
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Space;
+import coterie.console.UsageReport.Kind;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
@@ -64,23 +68,28 @@ public final class ListRoute {
         String bucket = KeyPath.bucket(target.path());
         RequestHeaders options =
                 RequestHeaders.read(exchange.headers(), RequestKind.LISTING, bucket, cluster);
-        list(exchange, target, bucket, options, store::list, store::range);
+        Use use = Use.of(Space.ORDINARY, bucket, Kind.SCAN);
+        list(exchange, target, Objects.requireNonNullElse(options.applyTo(use, cluster), use), options, store::list, store::range);
     }
 
     /**
      * Responds with a page of a listing or of a range read.
      *
+     * @param use names the bucket
      * @param options the N, the R, the kind of quorum and the timeout
      */
     public void list(
             HttpExchange exchange,
             RequestTarget target,
-            String bucket,
+            Use use,
             RequestHeaders options,
             BiConsumer<ListRequest, Consumer<ListOutcome>> listKeys,
             BiConsumer<RangeRequest, Consumer<RangeOutcome>> readRange) {
+        String bucket = use.bucket();
         Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
         KeyRange range = RangeQuery.parse(bucket, parameters, cluster.ring().partitioner());
+        byte[] prefix = range == null ? NO_PREFIX : range.prefix();
+        exchange.telemetry().setUse(Key.isWithinOneCollection(bucket, prefix) ? use.withKey(Key.of(bucket, prefix)) : use);
         if (range == null) {
             ListRequest request = parseListRequest(parameters, bucket, options);
             addCoordinatorHeaders(exchange);

@@ -1,5 +1,8 @@
 package coterie.http.keys;
 
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Space;
+import coterie.console.UsageReport.Kind;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
@@ -107,6 +110,8 @@ public final class LockRoutes {
 
     private void submit(HttpExchange exchange, LockRequest request, long maxNanos) {
         long timeoutNanos = Math.min(HeaderValues.timeoutNanos(exchange.headers()), maxNanos);
+        LockName name = request.name();
+        exchange.telemetry().setUse(Use.named(Space.LOCK, "", Kind.WAIT, name.key(), name::value, 0));
         AtomicBoolean hasDisconnected = new AtomicBoolean();
         exchange.request().response().closeHandler(_ -> hasDisconnected.set(true));
         admission.admit(

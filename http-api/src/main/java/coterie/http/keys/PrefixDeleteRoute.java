@@ -1,5 +1,9 @@
 package coterie.http.keys;
 
+import java.util.function.Function;
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Space;
+import coterie.console.UsageReport.Kind;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
 import coterie.http.edge.HttpExchange;
@@ -45,13 +49,13 @@ public record PrefixDeleteRoute(
         String bucket = KeyPath.bucket(target.path());
         RequestHeaders.rejectSingleKeyHeaders(exchange.headers(), "a delete of many keys");
         RequestHeaders read = keyOperations.parseOptions(exchange, bucket, RequestKind.READ);
-        ReplicaCount w =
-                keyOperations.parseOptions(exchange, bucket, RequestKind.WRITE).requiredReplicas();
+        RequestHeaders write = keyOperations.parseOptions(exchange, bucket, RequestKind.WRITE);
         ListRequest page = parseListRequest(target, bucket, read);
         PrefixDelete delete =
                 new PrefixDelete.Ordinary(
-                        keyOperations.store(), keyOperations.cluster(), System::nanoTime, page, w);
-        new PageDelete(exchange, bucket, read, delete).start();
+                        keyOperations.store(), keyOperations.cluster(), System::nanoTime, page, write.requiredReplicas());
+        exchange.telemetry().setUse(read.applyTo(Use.of(Space.ORDINARY, bucket, Kind.SCAN), keyOperations.cluster()));
+        new PageDelete(exchange, bucket, read, delete, key -> keyOperations.use(key, KeyWrite.Store.DELETE, write)).start();
     }
 
     public void deleteStrong(HttpExchange exchange, RequestTarget target) {
@@ -61,7 +65,8 @@ public record PrefixDeleteRoute(
         RequestHeaders options = RequestHeaders.timeoutOnly(exchange.headers());
         ListRequest page = parseListRequest(target, bucket, options);
         PrefixDelete delete = new PrefixDelete.Strong(strongKeys, System::nanoTime, page);
-        new PageDelete(exchange, bucket, options, delete).start();
+        exchange.telemetry().setUse(Use.of(Space.STRONG, bucket, Kind.SCAN));
+        new PageDelete(exchange, bucket, options, delete, key -> Use.of(Space.STRONG, key, Kind.WRITE, 0)).start();
     }
 
     private ListRequest parseListRequest(
@@ -79,6 +84,11 @@ public record PrefixDeleteRoute(
 
     private record KeyDelete(Key key, ApiOperation operation, PageDelete page)
             implements Subrequests.Subrequest<KeyResult> {
+        @Override
+        public @Nullable Use use() {
+            return page.useOf.apply(key);
+        }
+
 
         @Override
         public void start(long timeoutNanos, Consumer<KeyResult> listener) {
@@ -107,6 +117,7 @@ public record PrefixDeleteRoute(
         private final String bucket;
         private final RequestHeaders options;
         private final PrefixDelete delete;
+        private final Function<Key, @Nullable Use> useOf;
         private ListOutcome.Listed listed = new ListOutcome.Listed(List.of(), null);
         private Coverage coverage = Coverage.COMPLETE;
         private long startNanos;
@@ -115,11 +126,12 @@ public record PrefixDeleteRoute(
         private @Nullable Problem failure;
 
         PageDelete(
-                HttpExchange exchange, String bucket, RequestHeaders options, PrefixDelete delete) {
+                HttpExchange exchange, String bucket, RequestHeaders options, PrefixDelete delete, Function<Key, @Nullable Use> useOf) {
             this.exchange = exchange;
             this.bucket = bucket;
             this.options = options;
             this.delete = delete;
+            this.useOf = useOf;
         }
 
         void start() {

@@ -1,5 +1,8 @@
 package coterie.http.keys;
 
+import coterie.replication.api.QuorumSpec;
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Kind;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
@@ -261,6 +264,20 @@ public record RequestHeaders(
                 CONSISTENCY
                         + ": session applies to a read or a write of one key, not to "
                         + request);
+    }
+
+    /**
+     * Adds the quorum that these options select in the use's bucket. Returns null if it is out of
+     * range, so that the request will be rejected.
+     */
+    @Nullable Use applyTo(Use use, ClusterView cluster) {
+        BucketProperties bucket = cluster.metadata().bucket(use.bucket());
+        int members = cluster.eligibleOwnerCount();
+        ReplicaCount defaultCount = use.kind() == Kind.WRITE ? bucket.w() : bucket.r();
+        QuorumSpec quorum = QuorumSpec.fromRequest(n, requiredReplicas, kind, defaultCount, bucket, members);
+        return quorum == null
+                ? null
+                : use.withQuorum(quorum.resolve(members), n != null || requiredReplicas != null || kind != null);
     }
 
     boolean isSession() {

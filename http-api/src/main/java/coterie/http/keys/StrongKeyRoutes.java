@@ -1,5 +1,8 @@
 package coterie.http.keys;
 
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Space;
+import coterie.console.UsageReport.Kind;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.http.edge.BodyReader;
@@ -105,6 +108,7 @@ public final class StrongKeyRoutes {
     }
 
     private void watch(HttpExchange exchange, StrongRequest read, long waitNanos) {
+        exchange.telemetry().setUse(Use.of(Space.STRONG, read.key(), Kind.WAIT, 0));
         watches.watch(
                 exchange,
                 watchReads,
@@ -168,6 +172,7 @@ public final class StrongKeyRoutes {
         BiConsumer<StrongRequest, StrongOutcome> onOutcome =
                 (lastRequest, outcome) ->
                         exchange.runOnEventLoop(() -> respond(exchange, lastRequest, outcome));
+        exchange.telemetry().setUse(Use.of(Space.STRONG, key, Kind.WRITE, 0));
         Expiry.requireEmptyBodyThenRun(
                 exchange,
                 () ->
@@ -209,7 +214,7 @@ public final class StrongKeyRoutes {
         listRoute.list(
                 exchange,
                 target,
-                bucket,
+                Use.of(Space.STRONG, bucket, Kind.SCAN),
                 RequestHeaders.timeoutOnly(exchange.headers()),
                 keys::listStrong,
                 keys::rangeStrong);
@@ -227,6 +232,11 @@ public final class StrongKeyRoutes {
     }
 
     private void submit(HttpExchange exchange, StrongRequest request, @Nullable BodyReader body) {
+        exchange.telemetry()
+                .setUse(
+                        request.action() instanceof StrongRequest.Change change
+                                ? Use.of(Space.STRONG, request.key(), Kind.WRITE, change.value().sizeBytes())
+                                : Use.of(Space.STRONG, request.key(), Kind.READ, 0));
         Consumer<StrongOutcome> onOutcome =
                 outcome -> {
                     BodyReader.releaseIfAny(body);

@@ -1,5 +1,9 @@
 package coterie.http.keys;
 
+import coterie.storage.version.Value;
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Space;
+import coterie.console.UsageReport.Kind;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.http.edge.BodyReader;
@@ -76,6 +80,7 @@ public record TransactionRoutes(
         request.parts()
                 .forEach(part ->
                         RequestFilter.requireRole(exchange, Grant.Role.WRITE, part.key().bucket()));
+        exchange.telemetry().setUses(request.parts().stream().map(TransactionRoutes::use).toList());
         Consumer<TransactionOutcome> onOutcome =
                 outcome -> {
                     body.release();
@@ -88,6 +93,11 @@ public record TransactionRoutes(
                 request.fencingToken(),
                 onOutcome::accept,
                 remainingNanos -> keys.transact(request.withTimeout(remainingNanos), onOutcome));
+    }
+
+    private static Use use(TransactionRequest.Part part) {
+        Value value = part.newValue();
+        return Use.of(Space.STRONG, part.key(), Kind.WRITE, value == null ? 0 : value.sizeBytes());
     }
 
     private static String id(String path) {
@@ -185,6 +195,7 @@ public record TransactionRoutes(
     private void readSnapshot(HttpExchange exchange, List<Key> requestedKeys, long timeoutNanos) {
         requestedKeys.forEach(
                 key -> RequestFilter.requireRole(exchange, Grant.Role.READ, key.bucket()));
+        exchange.telemetry().setUses(requestedKeys.stream().map(key -> Use.of(Space.STRONG, key, Kind.READ, 0)).toList());
         Consumer<SnapshotOutcome> onOutcome =
                 outcome -> exchange.runOnEventLoop(() -> respond(exchange, requestedKeys, outcome));
         admission.admit(

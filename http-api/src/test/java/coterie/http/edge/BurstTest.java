@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import coterie.console.UsageReport;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -111,6 +112,24 @@ class BurstTest {
         synchronized (api.store) {
             return api.store.puts.size();
         }
+    }
+
+    @Test
+    void shedRequestsCountForTheirBucketAndKey() {
+        api.edge().admission().setClock(() -> nanos.addAndGet(1_000_000));
+        for (int burst = 0; burst < 2; burst++) {
+            var _ = burst("PUT", "Coterie-Timeout-Ms: 1\r\n", BODY);
+        }
+        Await.until("all are counted", () -> api.edge().requestsInFlight() == 0);
+
+        UsageReport report = api.edge().usage().report();
+
+        assertThat(report.rows()).singleElement().satisfies(row -> {
+            assertThat(row.requests()).isEqualTo(2 * CLIENTS);
+            assertThat(row.failures()).isEqualTo(2 * (CLIENTS - LoadShedder.MAX_STARTS_PER_ITERATION));
+        });
+        assertThat(report.keys().stream().mapToInt(UsageReport.SampledKey::samples).sum())
+                .isGreaterThan(2 * LoadShedder.MAX_STARTS_PER_ITERATION);
     }
 
     @Test

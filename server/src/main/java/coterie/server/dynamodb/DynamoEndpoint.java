@@ -1,5 +1,15 @@
 package coterie.server.dynamodb;
 
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Queue;
+import java.util.List;
+import coterie.dynamodb.value.ErrorType;
+import coterie.dynamodb.operation.TableUse;
+import coterie.ring.Key;
+import coterie.http.edge.Use;
+import coterie.console.UsageReport.Space;
+import coterie.console.UsageReport.Kind;
 import coterie.dynamodb.DynamoDb;
 import coterie.dynamodb.DynamoRequest;
 import coterie.dynamodb.DynamoResponse;
@@ -112,6 +122,7 @@ public final class DynamoEndpoint implements RpcApi {
         exchange.telemetry().setCaller(caller);
         Consumer<byte[]> admit =
                 json -> {
+                    Queue<Use> uses = new ConcurrentLinkedQueue<>();
                     DynamoRequest request =
                             new DynamoRequest(
                                     DynamoResponder.target(exchange.request()),
@@ -119,12 +130,14 @@ public final class DynamoEndpoint implements RpcApi {
                                     host,
                                     isAnonymous(caller) ? "" : caller.name(),
                                     (role, table) -> authorize(exchange, caller, role, table),
-                                    exchange.telemetry()::auditStart);
+                                    exchange.telemetry()::auditStart,
+                                    use -> uses.add(toUse(use)));
+                    exchange.telemetry().setUse(useIfShed(exchange.telemetry().operation()));
                     admission.admit(
                             exchange,
                             TIMEOUT_NANOS,
                             reader,
-                            _ -> execute(exchange, request, reader));
+                            _ -> execute(exchange, request, reader, uses));
                 };
         if (isGzipped(exchange)) {
             // Even a small body may inflate to the limit.
@@ -137,6 +150,28 @@ public final class DynamoEndpoint implements RpcApi {
         } else {
             admit.accept(body);
         }
+    }
+
+    /** The body is parsed only after admission, so a shed request has no table. */
+    private static @Nullable Use useIfShed(ApiOperation operation) {
+        return switch (operation) {
+            case DYNAMODB_READ -> Use.of(Space.TABLE, "", Kind.READ);
+            case DYNAMODB_WRITE -> Use.of(Space.TABLE, "", Kind.WRITE);
+            default -> null;
+        };
+    }
+
+    private static Use toUse(TableUse use) {
+        Kind kind =
+                switch (use.kind()) {
+                    case READ -> Kind.READ;
+                    case WRITE -> Kind.WRITE;
+                    case PAGE -> Kind.SCAN;
+                };
+        Key key = use.key();
+        return key == null
+                ? Use.of(Space.TABLE, use.table(), kind)
+                : Use.named(Space.TABLE, use.table(), kind, key, use.partitionKey(), use.writtenBytes());
     }
 
     private static boolean isGzipped(HttpExchange exchange) {
@@ -161,7 +196,7 @@ public final class DynamoEndpoint implements RpcApi {
      * A throttling error tells the client that nothing was applied. So after execution, only the
      * response to a read may be replaced by that error.
      */
-    private void execute(HttpExchange exchange, DynamoRequest request, BodyReader reader) {
+    private void execute(HttpExchange exchange, DynamoRequest request, BodyReader reader, Queue<Use> uses) {
         exchange.requireResponseCapacity();
         boolean isRead = exchange.telemetry().operation() == ApiOperation.DYNAMODB_READ;
         database.accept(
@@ -171,6 +206,9 @@ public final class DynamoEndpoint implements RpcApi {
                     exchange.runOnEventLoop(
                             isRead ? response.body().length : 0,
                             () -> {
+                                if (!uses.isEmpty() || response.error() != ErrorType.THROTTLING) {
+                                    exchange.telemetry().setUses(List.copyOf(uses));
+                                }
                                 if (isRead) {
                                     exchange.requireResponseCapacity();
                                 }

@@ -103,6 +103,9 @@ final class DynamoResponder {
         if (response.error() != null) {
             errorCounter(operation.name(), response.error()).increment();
         }
+        if (response.error() == ErrorType.THROTTLING) {
+            exchange.telemetry().markThrottled();
+        }
         CRC32 checksum = new CRC32();
         checksum.update(response.body());
         exchange.header(REQUEST_ID, exchange.telemetry().id())

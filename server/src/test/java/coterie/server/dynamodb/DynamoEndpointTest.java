@@ -1,5 +1,8 @@
 package coterie.server.dynamodb;
 
+import coterie.dynamodb.value.ErrorType;
+import coterie.dynamodb.value.DynamoException;
+import coterie.console.UsageReport;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -126,6 +129,20 @@ class DynamoEndpointTest {
         Await.until(
                 "the expected bytes are buffered",
                 () -> isExpected.test(api.registry.get("coterie.http.held.bytes").gauge().value()));
+    }
+
+    @Test
+    void requestThatIsThrottledBeforeItsTableIsKnownCountsUnderItsCaller() {
+        database = listener -> listener.accept(DynamoResponse.of(new DynamoException(ErrorType.ACCESS_DENIED, "no")));
+        assertError(call("GetItem", HOST), 400, "AccessDenied");
+        database = listener -> listener.accept(DynamoResponse.of(new DynamoException(ErrorType.THROTTLING, "later")));
+        assertError(call("PutItem", HOST), 400, "Throttling");
+
+        Await.until("it is counted", () -> api.edge().usage().report().rows().stream().anyMatch(row -> row.failures() == 1));
+        assertThat(api.edge().usage().report().rows())
+                .extracting(UsageReport.Row::label)
+                .containsExactly(
+                        new UsageReport.Label(UsageReport.Space.TABLE, "", "anonymous", UsageReport.Kind.WRITE, "", 0, 0));
     }
 
     @Test

@@ -45,7 +45,7 @@ public record LockName(String value) {
     }
 
     /** The strong key that holds the lock. */
-    Key key() {
+    public Key key() {
         return Key.of(BUCKET, value.getBytes(StandardCharsets.US_ASCII));
     }
 

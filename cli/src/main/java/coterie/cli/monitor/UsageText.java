@@ -1,0 +1,163 @@
+package coterie.cli.monitor;
+
+import coterie.cli.api.AdminDocuments;
+import coterie.cli.api.ApiClient;
+import coterie.cli.output.TextTable;
+import coterie.console.Usage;
+import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** The tables of {@code top --buckets} and {@code top --keys}. */
+final class UsageText {
+    private static final double KIB = 1024;
+
+    private record CountId(String node, long serial) {}
+
+    /** A row, and its increase in one second. */
+    private record Rates(Usage.Row row, double requests, double failures, double bytes, double micros) {}
+
+    private UsageText() {}
+
+    static Usage fetch(ApiClient api) {
+        return AdminDocuments.read(api.get("/v1/cluster/usage").requireSuccess().body(), Usage.class);
+    }
+
+    /** The busiest rows, and all with a lowered quorum. */
+    static List<String> buckets(Usage earlier, Usage current, int maxRows) {
+        if (current.rows().isEmpty()) {
+            return List.of("no request has been counted");
+        }
+        List<Rates> all = rates(earlier, current);
+        List<Rates> shown =
+                IntStream.range(0, all.size())
+                        .filter(i -> i < maxRows || all.get(i).row.lowered())
+                        .mapToObj(all::get)
+                        .toList();
+        List<String> lines =
+                new ArrayList<>(
+                        new TextTable<>(shown)
+                                .column("BUCKET", rates -> bucket(rates.row.space(), rates.row.bucket()))
+                                .column("CALLER", rates -> Objects.requireNonNullElse(rates.row.caller(), "(others)"))
+                                .column("KIND", rates -> rates.row.kind().label())
+                                .column("QUORUM", rates -> rates.row.lowered() ? rates.row.describeQuorum() + "*" : rates.row.describeQuorum())
+                                .column("PER S", rates -> format(rates.requests))
+                                .column("FAILED/S", rates -> format(rates.failures))
+                                .column("KIB/S", rates -> format(rates.bytes / KIB))
+                                .column("MEAN MS", UsageText::meanMillis)
+                                .column("TOTAL", rates -> rates.row.requests())
+                                .lines());
+        addOmitted(lines, all.size() - shown.size());
+        if (shown.stream().anyMatch(rates -> rates.row.lowered())) {
+            lines.add("* weaker than the bucket's n, w or quorum: reads can miss these writes");
+        }
+        return lines;
+    }
+
+    /** A node counts only if the same run of it has sent both reports. */
+    private static List<Rates> rates(Usage earlier, Usage current) {
+        Map<String, Double> seconds = new HashMap<>();
+        for (Usage.Node now : current.nodes()) {
+            for (Usage.Node then : earlier.nodes()) {
+                if (now.id().equals(then.id())
+                        && now.startedMillis() == then.startedMillis()
+                        && now.uptimeMillis() > then.uptimeMillis()) {
+                    seconds.put(now.id(), (now.uptimeMillis() - then.uptimeMillis()) / 1e3);
+                }
+            }
+        }
+        Map<CountId, Usage.Count> before = new HashMap<>();
+        for (Usage.Row row : earlier.rows()) {
+            row.counts().forEach(count -> before.put(new CountId(count.node(), count.serial()), count));
+        }
+        return current.rows().stream()
+                .map(row -> rates(row, before, seconds))
+                .sorted(Comparator.comparingDouble(Rates::requests).reversed())
+                .toList();
+    }
+
+    private static Rates rates(Usage.Row row, Map<CountId, Usage.Count> before, Map<String, Double> seconds) {
+        Rates sum = new Rates(row, 0, 0, 0, 0);
+        for (Usage.Count now : row.counts()) {
+            Double interval = seconds.get(now.node());
+            if (interval != null) {
+                Usage.Count then =
+                        before.getOrDefault(new CountId(now.node(), now.serial()), new Usage.Count("", 0, 0, 0, 0, 0));
+                sum =
+                        new Rates(
+                                row,
+                                sum.requests + (now.requests() - then.requests()) / interval,
+                                sum.failures + (now.failures() - then.failures()) / interval,
+                                sum.bytes + (now.bytes() - then.bytes()) / interval,
+                                sum.micros + (now.micros() - then.micros()) / interval);
+            }
+        }
+        return sum;
+    }
+
+    private static @Nullable String meanMillis(Rates rates) {
+        return (rates.requests == 0 || rates.row.kind() == Kind.WAIT) ? null : format(rates.micros / rates.requests / 1e3);
+    }
+
+    static List<String> keys(Usage usage, int maxRows) {
+        if (usage.keys().isEmpty()) {
+            return List.of("no key stands out in the last 60 s");
+        }
+        List<Usage.HotKey> shown = usage.keys().stream().limit(maxRows).toList();
+        List<String> lines = new ArrayList<>(List.of("last 60 s, estimated"));
+        lines.addAll(
+                new TextTable<>(shown)
+                        .column("BUCKET", key -> key.space() == Space.STRONG ? key.bucket() + " (strong)" : bucket(key.space(), key.bucket()))
+                        .column("KEY", Usage.HotKey::key)
+                        .column("READS/S", key -> format(key.readsPerSecond()))
+                        .column("WRITES/S", key -> format(key.writesPerSecond()))
+                        .column("SHARE", key -> format(key.sharePercent()) + "%")
+                        .column("MEAN KIB", key -> key.meanBytes() == 0 ? null : format(key.meanBytes() / KIB))
+                        .column("SIBLINGS", key -> key.siblings() == 0 ? null : key.siblings())
+                        .column("REPLICAS", key -> String.join(" ", key.replicas()))
+                        .lines());
+        addOmitted(lines, usage.keys().size() - shown.size());
+        return lines;
+    }
+
+    private static void addOmitted(List<String> lines, int count) {
+        if (count > 0) {
+            lines.add("and " + count + " more; --rows shows them");
+        }
+    }
+
+    private static String bucket(Space space, @Nullable String name) {
+        return switch (space) {
+            case ORDINARY, STRONG -> String.valueOf(name);
+            case TABLE -> name == null ? "(unknown table)" : name + " (table)";
+            case LOCK -> "(locks)";
+            case OTHER -> "(other)";
+        };
+    }
+
+    /** Two significant digits, because the figures are estimates or change from moment to moment. */
+    private static String format(double value) {
+        return BigDecimal.valueOf(value).round(new MathContext(2)).stripTrailingZeros().toPlainString();
+    }
+
+    /** A sentence for each caller that has lowered the quorum of this bucket, or of any. */
+    static List<String> loweredQuorums(Usage usage, @Nullable String bucket) {
+        return usage.rows().stream()
+                .filter(row -> row.lowered() && (bucket == null || bucket.equals(row.bucket())))
+                .map(row ->
+                        "%s has written to '%s' with a weaker quorum than the bucket's (%s; total: %s), so reads can miss these writes whatever you set; see top --buckets"
+                                .formatted(
+                                        row.caller() == null ? "another caller" : "'" + row.caller() + "'",
+                                        row.bucket(), row.describeQuorum(), row.requests()))
+                .toList();
+    }
+}

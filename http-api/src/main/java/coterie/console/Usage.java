@@ -1,0 +1,171 @@
+package coterie.console;
+
+import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Label;
+import coterie.console.UsageReport.SampledKey;
+import coterie.console.UsageReport.Space;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Quorum;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Credential;
+import coterie.replication.membership.metadata.Grant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who uses what in the cluster, as far as the caller may see it.
+ *
+ * @param notReporting the members that are down or older
+ * @param keys the most used keys of the last minute, heaviest first
+ */
+public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows, List<HotKey> keys) {
+    /** Among many keys, fewer samples are a coincidence. */
+    private static final int MIN_SAMPLES = 5;
+
+    private static final int MAX_KEYS = 100;
+
+    /** Two reports give rates only if they have the same {@code startedMillis}. */
+    public record Node(String id, long startedMillis, long uptimeMillis) {}
+
+    /**
+     * @param bucket null for locks, evicted rows, and requests that were shed before their table was known
+     * @param caller null for evicted rows, and for other callers unless the caller is an admin
+     * @param quorum null unless ordinary keys are read or written with one
+     * @param lowered whether the writes have chosen a weaker quorum than the bucket has now
+     */
+    public record Row(
+            Space space, @Nullable String bucket, @Nullable String caller, Kind kind,
+            @Nullable String quorum, int required, int n, boolean lowered, List<Count> counts) {
+        public long requests() {
+            return counts.stream().mapToLong(Count::requests).sum();
+        }
+
+        /** Describes a quorum as in "2 of 3, sloppy". */
+        public @Nullable String describeQuorum() {
+            return switch (space) {
+                case STRONG, TABLE, LOCK -> "strong";
+                case ORDINARY, OTHER -> quorum == null ? null : required + " of " + n + ", " + quorum;
+            };
+        }
+    }
+
+    /** One node's part of a row. It never decreases while the node and the serial stay the same. */
+    public record Count(String node, long serial, long requests, long failures, long bytes, long micros) {}
+
+    /** @param sharePercent of all operations that have a key */
+    public record HotKey(
+            Space space, @Nullable String bucket, String key, double readsPerSecond, double writesPerSecond,
+            double sharePercent, long meanBytes, int siblings, List<String> replicas) {}
+
+    /** @param reports null for a member that has sent none */
+    public static Usage of(
+            ClusterMetadata metadata, SortedMap<String, @Nullable UsageReport> reports, Credential caller) {
+        List<Node> nodes = new ArrayList<>();
+        List<String> notReporting = new ArrayList<>();
+        Map<Label, List<Count>> counts = new HashMap<>();
+        Set<Label> withOwnQuorum = new HashSet<>();
+        Map<List<Object>, List<SampledKey>> keys = new HashMap<>();
+        double totalPerSecond = 0;
+        for (Map.Entry<String, @Nullable UsageReport> member : reports.entrySet()) {
+            UsageReport report = member.getValue();
+            if (report == null) {
+                notReporting.add(member.getKey());
+                continue;
+            }
+            nodes.add(new Node(member.getKey(), report.startedMillis(), report.uptimeMillis()));
+            totalPerSecond += report.operationsPerSecond();
+            for (UsageReport.Row row : report.rows()) {
+                Label label = asSeenBy(caller, row.label());
+                if (label != null) {
+                    counts.computeIfAbsent(label, _ -> new ArrayList<>())
+                            .add(new Count(member.getKey(), row.serial(), row.requests(), row.failures(), row.bytes(), row.micros()));
+                    if (row.hasOwnQuorum()) {
+                        withOwnQuorum.add(label);
+                    }
+                }
+            }
+            for (SampledKey key : report.keys()) {
+                if (mayRead(caller, key.bucket())) {
+                    keys.computeIfAbsent(List.of(key.space(), key.bucket(), key.key()), _ -> new ArrayList<>()).add(key);
+                }
+            }
+        }
+        List<Row> rows = new ArrayList<>();
+        counts.forEach((label, parts) ->
+                rows.add(row(label, withOwnQuorum.contains(label) && isLower(label, metadata), parts)));
+        rows.sort(Comparator.comparingLong(Row::requests).reversed().thenComparing(Row::toString));
+        return new Usage(nodes, notReporting, rows, hotKeys(List.copyOf(keys.values()), totalPerSecond));
+    }
+
+    private static boolean isAdmin(Credential caller) {
+        return caller.allows(Grant.Role.ADMIN, Grant.ALL);
+    }
+
+    /** What has no bucket could belong to any. */
+    private static boolean mayRead(Credential caller, String bucket) {
+        return bucket.isEmpty() ? isAdmin(caller) : caller.allows(Grant.Role.READ, bucket);
+    }
+
+    /** Returns null for a row that the caller may not see. */
+    private static @Nullable Label asSeenBy(Credential caller, Label label) {
+        if (!mayRead(caller, label.bucket())) {
+            return null;
+        }
+        return (isAdmin(caller) || label.caller().equals(caller.name()))
+                ? label
+                : new Label(label.space(), label.bucket(), "", label.kind(), label.quorum(), label.required(), label.n());
+    }
+
+    private static boolean isLower(Label label, ClusterMetadata metadata) {
+        if (label.kind() != Kind.WRITE || label.quorum().isEmpty()) {
+            return false;
+        }
+        BucketProperties bucket = metadata.bucket(label.bucket());
+        int n = Math.min(bucket.n(), metadata.membership().ring().nonStandbyCount());
+        return label.n() < n
+                || label.required() < bucket.w().cappedAt(n).resolve(n)
+                || (label.quorum().equals("sloppy") && bucket.kind() != Quorum.Kind.SLOPPY);
+    }
+
+    private static Row row(Label label, boolean isLowered, List<Count> counts) {
+        return new Row(label.space(), orNull(label.bucket()), orNull(label.caller()), label.kind(),
+                orNull(label.quorum()), label.required(), label.n(), isLowered, counts);
+    }
+
+    private static @Nullable String orNull(String text) {
+        return text.isEmpty() ? null : text;
+    }
+
+    private static List<HotKey> hotKeys(List<List<SampledKey>> keys, double totalPerSecond) {
+        return keys.stream()
+                .filter(parts -> parts.stream().mapToInt(SampledKey::samples).sum() >= MIN_SAMPLES)
+                .map(parts -> hotKey(parts, totalPerSecond))
+                .sorted(Comparator.comparingDouble(HotKey::sharePercent).reversed().thenComparing(HotKey::key))
+                .limit(MAX_KEYS)
+                .toList();
+    }
+
+    private static HotKey hotKey(List<SampledKey> parts, double totalPerSecond) {
+        double reads = parts.stream().mapToDouble(SampledKey::readsPerSecond).sum();
+        double writes = parts.stream().mapToDouble(SampledKey::writesPerSecond).sum();
+        List<SampledKey> sized = parts.stream().filter(part -> part.meanBytes() > 0).toList();
+        double bytesPerSecond = sized.stream().mapToDouble(part -> part.perSecond() * part.meanBytes()).sum();
+        return new HotKey(
+                parts.getFirst().space(),
+                orNull(parts.getFirst().bucket()),
+                parts.getFirst().key(),
+                reads,
+                writes,
+                100 * (reads + writes) / totalPerSecond,
+                sized.isEmpty() ? 0 : Math.round(bytesPerSecond / sized.stream().mapToDouble(SampledKey::perSecond).sum()),
+                parts.stream().mapToInt(SampledKey::siblings).max().orElseThrow(),
+                parts.stream().flatMap(part -> part.replicas().stream()).distinct().sorted().toList());
+    }
+}

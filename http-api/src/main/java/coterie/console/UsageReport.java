@@ -1,0 +1,97 @@
+package coterie.console;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Who has used what on one node. Callers compute rates from two reports.
+ *
+ * @param startedMillis when the counting began, which tells one run of the node from the next
+ * @param operationsPerSecond the rate of all operations that have a key
+ * @param keys the most used keys
+ */
+public record UsageReport(
+        long startedMillis,
+        long uptimeMillis,
+        List<Row> rows,
+        double operationsPerSecond,
+        List<SampledKey> keys) {
+    public static final MemberReports.Topic<UsageReport> TOPIC =
+            new MemberReports.Topic<>("usage", UsageReport.class);
+
+    /** Keys of different spaces are unrelated, even if their buckets have the same name. */
+    public enum Space {
+        ORDINARY,
+        STRONG,
+        TABLE,
+        LOCK,
+
+        /** The rows for which a node had no room. */
+        OTHER;
+
+        @JsonValue
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    public enum Kind {
+        READ,
+        WRITE,
+
+        /** A page of a listing or a range. */
+        SCAN,
+
+        /** A watch, a change feed or a lock, whose duration says nothing about load. */
+        WAIT;
+
+        @JsonValue
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /**
+     * What the operations of a row have in common.
+     *
+     * @param quorum the kind of quorum; without one, it is empty, and the numbers are 0
+     */
+    public record Label(
+            Space space, String bucket, String caller, Kind kind, String quorum, int required, int n) {}
+
+    /**
+     * Cumulative counts.
+     *
+     * @param hasOwnQuorum whether any of the requests has chosen its quorum
+     * @param serial tells the row from an evicted one with the same label
+     */
+    public record Row(
+            Label label,
+            boolean hasOwnQuorum,
+            long serial,
+            long requests,
+            long failures,
+            long bytes,
+            long micros) {}
+
+    /**
+     * @param key a key, collection, partition key or lock, with unprintable bytes percent-encoded
+     * @param meanBytes the mean of the samples that have carried a value, or 0
+     * @param siblings the most that a sample has found or left, or 0 if that is unknown
+     */
+    public record SampledKey(
+            Space space,
+            String bucket,
+            String key,
+            int samples,
+            double readsPerSecond,
+            double writesPerSecond,
+            long meanBytes,
+            int siblings,
+            List<String> replicas) {
+        public double perSecond() {
+            return readsPerSecond + writesPerSecond;
+        }
+    }
+}

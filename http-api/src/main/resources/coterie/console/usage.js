@@ -1,0 +1,117 @@
+// Who causes the load, as /v1/cluster/usage reports it.
+/** @import {Usage, UsageCount, UsageRow} from "./types.js" */
+import { card, note, table } from "./dom.js";
+import { formatBytes, formatNumber } from "./words.js";
+
+const MAX_ROWS = 20;
+
+/** @param {{space: string, bucket: ?string}} used */
+function bucketLabel({ space, bucket }) {
+  if (space === "lock") return "Locks";
+  if (space === "other") return "Other rows";
+  return space === "ordinary" ? bucket : `${bucket ?? "Unknown"} (${space})`;
+}
+
+/** @param {UsageRow} row */
+function quorumLabel({ space, quorum, required, n }) {
+  if (quorum) return `${required} of ${n}, ${quorum}`;
+  return space === "ordinary" || space === "other" ? "–" : "strong";
+}
+
+/** @param {UsageRow} row */
+const totalOf = (row) => row.counts.reduce((sum, count) => sum + count.requests, 0);
+
+/**
+ * Returns a row's increase in one second. A node counts only if the same run of it has sent both reports.
+ * @param {?Usage} earlier @param {Usage} current
+ * @returns {(row: UsageRow, metric: Exclude<keyof UsageCount, "node" | "serial">) => number}
+ */
+function ratesBetween(earlier, current) {
+  const secondsByNode = new Map(
+    current.nodes.map((now) => {
+      const then = earlier?.nodes.find((node) => node.id === now.id && node.startedMillis === now.startedMillis);
+      return [now.id, then ? (now.uptimeMillis - then.uptimeMillis) / 1000 : 0];
+    }),
+  );
+  const idOf = (/** @type {UsageCount} */ count) => `${count.node} ${count.serial}`;
+  const before = new Map(earlier?.rows.flatMap((row) => row.counts).map((count) => [idOf(count), count]));
+  return (row, metric) =>
+    row.counts.reduce((sum, count) => {
+      const seconds = secondsByNode.get(count.node) ?? 0;
+      return seconds > 0 ? sum + (count[metric] - (before.get(idOf(count))?.[metric] ?? 0)) / seconds : sum;
+    }, 0);
+}
+
+/** @param {?Usage} earlier @param {Usage} usage */
+export function bucketsCard(earlier, usage) {
+  const rate = ratesBetween(earlier, usage);
+  const rows = usage.rows
+    .toSorted((first, second) => rate(second, "requests") - rate(first, "requests"))
+    .filter((row, index) => index < MAX_ROWS || row.lowered);
+  const cells = rows.map((row) => {
+    const requests = rate(row, "requests");
+    return [
+      bucketLabel(row),
+      row.caller ?? "(others)",
+      row.kind,
+      quorumLabel(row) + (row.lowered ? " *" : ""),
+      ...(earlier
+        ? [formatNumber(requests), formatNumber(rate(row, "failures")), formatBytes(rate(row, "bytes"))]
+        : ["–", "–", "–"]),
+      requests > 0 && row.kind !== "wait" ? formatNumber(rate(row, "micros") / requests / 1000) : "–",
+      formatNumber(totalOf(row)),
+    ];
+  });
+  return card(
+    "Buckets and callers",
+    rows.length > 0
+      ? table(
+          "Load by bucket and caller",
+          ["Bucket", "Caller", "Kind", "Quorum", "Per second", "Failed/s", "Data/s", "Mean (ms)", "Total"],
+          cells,
+        )
+      : note("No request has been counted."),
+    rows.some((row) => row.lowered) && note("* Weaker than the bucket's n, w or quorum: reads can miss these writes."),
+    rows.length < usage.rows.length && note(`${usage.rows.length - rows.length} quieter rows are not shown.`),
+    usage.notReporting.length > 0 &&
+      note(`Not reporting, because they are down or older: ${usage.notReporting.join(", ")}.`),
+  );
+}
+
+/** @param {Usage} usage */
+export function hotKeysCard({ keys }) {
+  const cells = keys
+    .slice(0, MAX_ROWS)
+    .map((key) => [
+      bucketLabel(key),
+      key.key,
+      formatNumber(key.readsPerSecond),
+      formatNumber(key.writesPerSecond),
+      `${formatNumber(key.sharePercent)} %`,
+      key.meanBytes > 0 ? formatBytes(key.meanBytes) : "–",
+      key.siblings || "–",
+      key.replicas.join(" "),
+    ]);
+  return card(
+    "Most used keys",
+    keys.length > 0
+      ? table(
+          "Most used keys",
+          ["Bucket", "Key", "Reads/s", "Writes/s", "Share", "Mean size", "Siblings", "Replicas"],
+          cells,
+        )
+      : note("No key stands out."),
+    note("Estimated from samples of the last 60 seconds."),
+  );
+}
+
+/** Warns of the callers that lower the quorum of this bucket, or of any. @param {Usage} usage @param {string} bucket */
+export const loweredQuorumNotes = ({ rows }, bucket) =>
+  rows
+    .filter((row) => row.lowered && (!bucket || row.bucket === bucket))
+    .map((row) =>
+      note(
+        `${row.caller ?? "Another caller"} has written to ${row.bucket} with a weaker quorum than the bucket's `,
+        `(${quorumLabel(row)}; total: ${totalOf(row)}), so reads can miss these writes whatever you set.`,
+      ),
+    );
