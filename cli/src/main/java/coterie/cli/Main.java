@@ -278,9 +278,9 @@ public final class Main implements Runnable {
         CommandLine commandLine = new CommandLine(command);
         switch (command) {
             case BootstrapCommand _ -> BootstrapCommand.addSettings(commandLine);
-            case DevCommand _ -> NodeRuntime.addSettings(commandLine, false);
+            case DevCommand _ -> NodeRuntime.addUnlistedSharedSettings(commandLine);
             case ServeCommand _, ConfigCommand.Check _, ConfigCommand.Print _ ->
-                    NodeRuntime.addSettings(commandLine, true);
+                    NodeRuntime.addSettings(commandLine);
             case ConfigCommand _ ->
                     commandLine
                             .addSubcommand("check", commandLine(new ConfigCommand.Check()))

@@ -38,9 +38,11 @@ import picocli.CommandLine.Spec;
         name = "dev",
         description = {
             "Runs a whole cluster in one process, for development.",
-            "The nodes n1, n2, … listen on 127.0.0.1 only.",
+            "The nodes n1, n2, … listen on 127.0.0.1 only, and each serves the web console.",
             "If --data holds a cluster, further nodes join it, and omitted members are down.",
-            "It reads these commands from standard input: " + DevPrompt.COMMANDS + "."
+            "It reads these commands from standard input: " + DevPrompt.COMMANDS + ".",
+            "It also takes the node settings, such as --partitions, except those for identity,"
+                    + " addresses and joining. See 'coterie serve --help' or docs/configuration.md."
         },
         footer = "coterie dev --nodes 3 --data cluster",
         mixinStandardHelpOptions = true,

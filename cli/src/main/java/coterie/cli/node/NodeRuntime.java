@@ -23,16 +23,35 @@ public final class NodeRuntime {
     private NodeRuntime() {}
 
     /** Gives the command a flag for each setting. Its help lists them by topic. */
-    public static void addSettings(CommandLine line, boolean includePerNodeSettings) {
+    public static void addSettings(CommandLine line) {
         List<OptionSpec> commandOptions = List.copyOf(line.getCommandSpec().options());
         Map<Setting.Topic, List<OptionSpec>> settings = new EnumMap<>(Setting.Topic.class);
         for (Setting setting : Setting.values()) {
-            if (includePerNodeSettings || !setting.isNodeSpecific()) {
-                OptionSpec option = option(setting);
-                line.getCommandSpec().addOption(option);
-                settings.computeIfAbsent(setting.topic(), _ -> new ArrayList<>()).add(option);
+            OptionSpec option = option(setting);
+            line.getCommandSpec().addOption(option);
+            settings.computeIfAbsent(setting.topic(), _ -> new ArrayList<>()).add(option);
+        }
+        listInHelp(line, commandOptions, settings);
+    }
+
+    /**
+     * Gives the command a flag for each setting that all nodes can share. Its help omits them. They
+     * are not marked as hidden, because a mistyped flag would then get no suggestion.
+     */
+    public static void addUnlistedSharedSettings(CommandLine line) {
+        List<OptionSpec> commandOptions = List.copyOf(line.getCommandSpec().options());
+        for (Setting setting : Setting.values()) {
+            if (!setting.isNodeSpecific()) {
+                line.getCommandSpec().addOption(option(setting));
             }
         }
+        listInHelp(line, commandOptions, Map.of());
+    }
+
+    private static void listInHelp(
+            CommandLine line,
+            List<OptionSpec> commandOptions,
+            Map<Setting.Topic, List<OptionSpec>> settings) {
         line.getHelpSectionMap()
                 .put(
                         UsageMessageSpec.SECTION_KEY_OPTION_LIST,

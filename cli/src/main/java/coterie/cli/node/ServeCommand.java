@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
             "Runs one node until it receives SIGINT or SIGTERM.",
             "A new node needs 'bootstrap' first, or --join. It prints 'ready URL' when it accepts"
                     + " requests.",
-            "Every setting below can also be given in a file (--config) or in the environment:"
+            "Every setting can also be given in a file (--config) or in the environment:"
                     + " --storage.shards is storage.shards in the file, and COTERIE_STORAGE_SHARDS in"
                     + " the environment. Options override the environment, which overrides the file."
         },

@@ -40,6 +40,17 @@ class DevPromptTest {
     }
 
     @Test
+    void helpPointsToTheSettingsInsteadOfListingThem() {
+        assertThat(CliResult.run("dev", "--help").assertSuccess())
+                .contains("--nodes=", "--config=", "docs/configuration.md")
+                .doesNotContain("--hints.max-age");
+        assertThat(CliResult.run("dev", "--hints.max-age", "1h", "--regions", "5").err())
+                .contains("--regions '5' is not from 1 to 4");
+        assertThat(CliResult.run("dev", "--hints.max-ag", "1h").err())
+                .contains("did you mean --hints.max-age?");
+    }
+
+    @Test
     void delayAndTheNumberOfRegionsHaveLimits() {
         assertThat(DevPrompt.parseDelay("0ms")).isZero();
         assertThat(DevPrompt.parseDelay("200ms")).hasMillis(200);
