@@ -117,6 +117,11 @@ class DocumentationExamplesTest {
     }
 
     @Test
+    void partialResultExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/resends.md");
+    }
+
+    @Test
     @Tag("long")
     @Tag("end-to-end")
     void regionExamplesRunAsDocumented() throws Exception {
