@@ -9,6 +9,7 @@ import coterie.cli.testkit.ArchivedClasses;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.cli.testkit.SmallReserve;
+import coterie.manual.ManualPage;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -59,9 +60,9 @@ class DocumentationExamplesTest {
     /** A command and its documented output. */
     private record Step(boolean isDevInput, String command, String expectedOutput) {
 
-        static List<Step> of(String page) throws IOException {
+        static List<Step> of(String text) {
             List<Step> steps = new ArrayList<>();
-            Matcher example = EXAMPLE.matcher(Files.readString(ROOT.resolve(page)));
+            Matcher example = EXAMPLE.matcher(text);
             while (example.find()) {
                 boolean isDevInput = example.group(1).equals("dev");
                 String input = example.group(2);
@@ -122,6 +123,16 @@ class DocumentationExamplesTest {
     }
 
     @Test
+    void changeOfNRunsAsDocumented() throws Exception {
+        runExamples("operating", "## Changing n");
+    }
+
+    @Test
+    void explainedRequestRunsAsDocumented() throws Exception {
+        runExamples("observing", "## Explain a request");
+    }
+
+    @Test
     @Tag("long")
     @Tag("end-to-end")
     void regionExamplesRunAsDocumented() throws Exception {
@@ -179,6 +190,15 @@ class DocumentationExamplesTest {
     }
 
     private void runExamples(String page) throws Exception {
+        runSteps(Step.of(Files.readString(ROOT.resolve(page))));
+    }
+
+    /** Runs one section of a page whose other examples need a real cluster. */
+    private void runExamples(String pageName, String heading) throws Exception {
+        runSteps(Step.of(String.join("\n", ManualPage.named(pageName).section(heading))));
+    }
+
+    private void runSteps(List<Step> steps) throws Exception {
         Files.writeString(dir.resolve(".curlrc"), "silent\n");
         Files.writeString(
                 dir.resolve("coterie"),
@@ -196,7 +216,6 @@ class DocumentationExamplesTest {
         }
         substitutions.put("127.0.0.1:9104", "127.0.0.1:" + ports.getLast());
         Path devOutput = dir.resolve("dev.txt");
-        List<Step> steps = Step.of(page);
         assertThat(steps).hasSizeGreaterThan(1);
         Process dev = start(devCommand(steps.removeFirst().command(), ports.getFirst()), devOutput);
         PartitionableCluster.await("dev is ready", () -> read(devOutput).contains("ready http://"));
