@@ -99,7 +99,7 @@ class QuorumResultsTest {
     @Test
     void theManualShowsTheSimulatorsRequestCosts() throws IOException {
         Path rows = Path.of("../simulator/src/test/resources/request-costs.txt");
-        assertThat(Files.readString(Path.of("../docs/benchmarks.md")))
+        assertThat(Files.readString(Path.of("../docs/internals/costs.md")))
                 .containsSubsequence(Files.readAllLines(rows));
     }
 
