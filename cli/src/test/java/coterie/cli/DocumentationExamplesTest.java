@@ -77,8 +77,8 @@ class DocumentationExamplesTest {
                                 commands.getLast(),
                                 Objects.requireNonNullElse(example.group(3), "")));
             }
-            // Maven would run this test again, and the AWS CLI has its own tests.
-            steps.removeIf(step -> step.command().matches("(?s)(mvn|aws) .*"));
+            // Maven would run this test again.
+            steps.removeIf(step -> step.command().startsWith("mvn "));
             return steps;
         }
 

@@ -479,11 +479,12 @@ class ClientScenariosTest {
                         """);
     }
 
-    /** Joins the page's code blocks of each language. */
+    /** Joins the page's code blocks of each language. A whole Java program has its own test. */
     private static Map<String, String> codeByLanguage(String page) throws IOException {
         return CODE_BLOCK
                 .matcher(Files.readString(ROOT.resolve(page)))
                 .results()
+                .filter(block -> !block.group(2).contains("public static void main"))
                 .collect(
                         Collectors.toMap(
                                 block -> block.group(1), block -> block.group(2), String::concat));

@@ -201,10 +201,11 @@ class JavaClientTest {
 
     @Test
     @Tag("ci")
-    void theExampleOfTheReadmeRunsAsJava17() throws Exception {
-        String readme = Files.readString(Path.of(System.getProperty("coterie.root"), "README.md"));
+    void theFirstProgramOfTheGuideRunsAsJava17() throws Exception {
+        String guide =
+                Files.readString(Path.of(System.getProperty("coterie.root"), "docs/java-client.md"));
         String example =
-                readme.replaceFirst("(?s).*?```java\n(.*?)```.*", "$1")
+                guide.replaceFirst("(?s).*?```java\n(.*?)```.*", "$1")
                         .replaceAll("http://127.0.0.1:810\\d", cluster.url(0));
         Path source = Files.writeString(directory.resolve("Example.java"), example);
         Process java =

@@ -47,6 +47,7 @@ public final class ReleasedTestRun implements InvocationInterceptor {
                     "theGuidesCommandsInstallThePackagesWithTheProjectsVersion",
                     "theExamplesOfErrorHandlingRecognizeEachOutcome",
                     "everyExampleOfTheJavaGuideRunsAsJava17",
+                    "theFirstProgramOfTheGuideRunsAsJava17",
                     "theExampleOfTheReadmeRunsAsJava17");
 
     static final String JAVA_TESTS = "cli/src/test/java/coterie/cli/endtoend/clients/";
