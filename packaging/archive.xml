@@ -27,18 +27,39 @@
                 <!-- The manual links to these. -->
                 <include>CONTRIBUTING.md</include>
                 <include>SECURITY.md</include>
-                <include>benchmarks/README.md</include>
-                <include>benchmarks/src/main/**/QuorumBenchmark.java</include>
-                <include>clients/*/README.md</include>
+                <include>benchmarks/*.md</include>
                 <include>packaging/kubernetes/*.yaml</include>
                 <include>packaging/monitoring/*</include>
                 <include>replication/WIRE-FORMAT.md</include>
-                <include>ring/src/main/java/coterie/ring/KeyHash.java</include>
                 <include>simulator/src/test/resources/request-outcomes.txt</include>
                 <include>simulator/src/test/resources/transcripts/*.txt</include>
                 <include>simulator/src/test/resources/transcripts/paxos/**</include>
                 <include>storage/FORMATS.md</include>
                 <include>storage/src/test/resources/coterie/storage/codec/**</include>
+            </includes>
+            <fileMode>0644</fileMode>
+        </fileSet>
+        <fileSet>
+            <directory>${project.build.directory}/linked-sources</directory>
+            <outputDirectory>.</outputDirectory>
+            <includes>
+                <include>**/*.java</include>
+            </includes>
+            <fileMode>0644</fileMode>
+        </fileSet>
+        <fileSet>
+            <!-- The clients as sources, because building them would need Python and npm. -->
+            <directory>${project.basedir}/..</directory>
+            <outputDirectory>.</outputDirectory>
+            <includes>
+                <include>clients/*/README.md</include>
+                <include>clients/python/pyproject.toml</include>
+                <include>clients/python/coterie/*.py</include>
+                <include>clients/python/coterie/py.typed</include>
+                <include>clients/typescript/package.json</include>
+                <include>clients/typescript/package-lock.json</include>
+                <include>clients/typescript/tsconfig.json</include>
+                <include>clients/typescript/src/*.ts</include>
             </includes>
             <fileMode>0644</fileMode>
         </fileSet>
@@ -76,6 +97,18 @@
             <fileMode>0644</fileMode>
         </fileSet>
     </fileSets>
+    <files>
+        <file>
+            <source>${project.basedir}/../LICENSE</source>
+            <outputDirectory>clients/python</outputDirectory>
+            <fileMode>0644</fileMode>
+        </file>
+        <file>
+            <source>${project.basedir}/../LICENSE</source>
+            <outputDirectory>clients/typescript</outputDirectory>
+            <fileMode>0644</fileMode>
+        </file>
+    </files>
     <dependencySets>
         <dependencySet>
             <outputDirectory>lib/node</outputDirectory>

@@ -128,6 +128,20 @@
                             <outputFile>${project.build.directory}/changelog.gz</outputFile>
                         </configuration>
                     </execution>
+                    <execution>
+                        <id>copy-linked-sources</id>
+                        <phase>prepare-package</phase>
+                        <goals>
+                            <goal>exec</goal>
+                        </goals>
+                        <configuration>
+                            <executable>sh</executable>
+                            <arguments>
+                                <argument>${project.basedir}/copy-linked-sources.sh</argument>
+                                <argument>${project.build.directory}</argument>
+                            </arguments>
+                        </configuration>
+                    </execution>
                 </executions>
             </plugin>
             <plugin>

@@ -10,12 +10,9 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Properties;
-import java.util.Set;
 import java.util.jar.JarFile;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +24,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Installs each package, starts a node, and writes and reads a value. */
 @Tag("ci")
 class PackagesTest {
+
+    private static final Pattern CODE = Pattern.compile("(?m)^```(?s:.*?)^```|`[^`\n]+`");
+
+    /** Matches an inline link or a link definition, and captures its path without the anchor. */
+    private static final Pattern RELATIVE_LINK =
+            Pattern.compile("(?m)(?:]\\(|^\\[[^]\n]*]: +)([^\\s):#]+)(?:[#)]|$)");
 
     @TempDir private Path directory;
 
@@ -53,21 +56,54 @@ class PackagesTest {
         }
     }
 
-    /**
-     * Returns the targets of all relative links that are reachable from the page. It does not list
-     * directories, which may hold a user's own files.
-     */
-    private static List<Path> linkTargets(Path page, Set<Path> visited) throws IOException {
-        List<Path> targets = new ArrayList<>();
-        if (page.toString().endsWith(".md") && Files.exists(page) && visited.add(page)) {
-            Matcher link = Pattern.compile("]\\(([^):#]+)[#)]").matcher(Files.readString(page));
-            while (link.find()) {
-                Path target = page.resolveSibling(link.group(1)).normalize();
-                targets.add(target);
-                targets.addAll(linkTargets(target, visited));
-            }
+    private static List<Path> filesIn(Path directory, String suffix) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
         }
-        return targets;
+    }
+
+    /** LinksTest checks the anchors, because the pages are the same as in the repository. */
+    private static void assertRelativeLinksResolve(Path home) throws IOException {
+        List<Path> targets = new ArrayList<>();
+        for (Path page : filesIn(home, ".md")) {
+            RELATIVE_LINK
+                    .matcher(CODE.matcher(Files.readString(page)).replaceAll(""))
+                    .results()
+                    .forEach(link -> targets.add(page.resolveSibling(link.group(1)).normalize()));
+        }
+        assertThat(targets)
+                .hasSizeGreaterThan(100)
+                .filteredOn(target -> !target.startsWith(home) || Files.notExists(target))
+                .isEmpty();
+    }
+
+    private Path unpackArchive() throws Exception {
+        new Shell(directory).run("tar -xzf \"$SOURCES/target/coterie-$VERSION.tar.gz\"");
+        return directory.resolve("coterie-" + Shell.VERSION);
+    }
+
+    @Test
+    void everyRelativeLinkInTheArchiveResolves() throws Exception {
+        assertRelativeLinksResolve(unpackArchive());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "python, .py, coterie, pyproject.toml coterie/py.typed",
+        "typescript, .ts, src, package.json package-lock.json tsconfig.json"
+    })
+    void theArchiveHasAllThatIsNeededToBuildAClient(
+            String language, String suffix, String sources, String buildFiles) throws Exception {
+        Path original = Shell.ROOT.resolve("clients").resolve(language);
+        Path shipped = unpackArchive().resolve("clients").resolve(language);
+
+        assertThat(filesIn(original.resolve(sources), suffix))
+                .isNotEmpty()
+                .allSatisfy(file ->
+                        assertThat(shipped.resolve(original.relativize(file)))
+                                .hasSameBinaryContentAs(file));
+        assertThat(("LICENSE README.md " + buildFiles).split(" ", -1))
+                .allSatisfy(name -> assertThat(shipped.resolve(name)).isRegularFile());
     }
 
     @Test
@@ -92,10 +128,6 @@ class PackagesTest {
         assertThat(home.resolve("LICENSE")).exists();
         assertThat(home.resolve("samples/cities.ndjson")).exists();
         assertThat(home.resolve("kubernetes/coterie.yaml")).exists();
-        assertThat(linkTargets(home.resolve("README.md"), new HashSet<>()))
-                .hasSizeGreaterThan(100)
-                .filteredOn(Files::notExists)
-                .isEmpty();
         assertThat(home.resolve("lib/node")).isDirectoryNotContaining("glob:**/aws-*.jar");
         assertThat(home.resolve("lib/node/s3")).isDirectoryContaining("glob:**/aws-*.jar");
         String licences = Files.readString(home.resolve("licenses/THIRD-PARTY.txt"));
@@ -206,6 +238,7 @@ class PackagesTest {
         assertThat(root.resolve("usr/share/doc/coterie/copyright"))
                 .content()
                 .contains("Apache-2.0");
+        assertRelativeLinksResolve(root.resolve("usr/share/coterie"));
         assertThat(unit)
                 .containsEntry("StartLimitIntervalSec", "0")
                 .containsEntry(
