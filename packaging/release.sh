@@ -54,8 +54,9 @@ export_sources() {
     mkdir "$out" "$work/sources"
     git archive "$commit" | tar -xf - -C "$work/sources"
     cd "$work/sources"
-    find . \( -name pom.xml -o -name '*.md' \) ! -name CHANGELOG.md \
+    find . \( -name pom.xml -o -name '*.md' -o -name 'package*.json' \) ! -name CHANGELOG.md \
         -exec perl -pi -e "s/\\Q$snapshot\\E/$version/g" {} +
+    perl -pi -e "s/\\Q$final.dev0\\E/$version/" clients/python/pyproject.toml
 }
 
 build_java() {

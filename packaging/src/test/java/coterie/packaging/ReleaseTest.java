@@ -23,12 +23,14 @@ class ReleaseTest {
         shell.assumeInstalled("git");
         shell.run(
                 """
-                mkdir packaging clients
+                mkdir -p packaging clients/python clients/typescript
                 cp "$SOURCES/release.sh" packaging
                 echo '<version>1.2.0-SNAPSHOT</version>' >pom.xml
+                echo 'python 1.2.0.dev0' >clients/python/pyproject.toml
+                echo 'npm 1.2.0-SNAPSHOT' >clients/typescript/package.json
                 echo '## 1.2.0 (unreleased)' >CHANGELOG.md
                 echo '[ "$1" = --check-java ] || echo "$JAVA_HOME"' >coterie
-                echo 'cat pom.xml; touch "$1/half"; exit 7' >clients/build
+                echo 'cat pom.xml clients/*/*; touch "$1/half"; exit 7' >clients/build
                 chmod +x coterie clients/build
                 git init -q
                 git config user.name Test
@@ -81,7 +83,8 @@ class ReleaseTest {
                         git status --porcelain
                         """);
 
-        assertThat(output).isEqualTo("<version>1.2.0</version>\nstatus 7\n");
+        assertThat(output)
+                .isEqualTo("<version>1.2.0</version>\npython 1.2.0\nnpm 1.2.0\nstatus 7\n");
         assertThat(directory.resolve("tmp")).isEmptyDirectory();
         assertThat(directory.resolve("target")).doesNotExist();
     }
