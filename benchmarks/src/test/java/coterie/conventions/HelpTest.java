@@ -191,7 +191,8 @@ class HelpTest {
                         .replaceFirst(DEFAULT_EXIT_STATUSES, "");
         String abridgedHelp = help.replaceFirst(NODE_SETTINGS_REGEX, "");
         if (!abridgedHelp.equals(help)) {
-            links += "\nIt also takes every setting in [Configuration](configuration.md) as an option.\n";
+            links +=
+                    "\nIt also takes every setting in [Configuration](configuration.md) as an option.\n";
         }
         return opening + abridgedHelp + "```\n" + links;
     }

@@ -128,6 +128,20 @@ class DocumentationExamplesTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("end-to-end")
+    void usageExampleRunsAsDocumented() throws Exception {
+        runExamples("docs/usage.md");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("end-to-end")
+    void migrationExampleRunsAsDocumented() throws Exception {
+        runExamples("docs/migrating.md");
+    }
+
+    @Test
     void explainedRequestRunsAsDocumented() throws Exception {
         runExamples("observing", "## Explain a request");
     }

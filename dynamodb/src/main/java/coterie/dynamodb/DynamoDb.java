@@ -125,6 +125,6 @@ public final class DynamoDb {
                                 request.caller(),
                                 request.hasRole(),
                                 request.auditLogger(),
- request.onUse()));
+                                request.onUse()));
     }
 }

@@ -104,7 +104,7 @@ public final class Requests {
                 "ann",
                 isAllowed,
                 auditRecordWriter,
- _ -> {});
+                _ -> {});
     }
 
     /** The name of a response's error, or an empty string. */

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param notReporting the members that are down or older
  * @param keys the most used keys of the last minute, heaviest first
  */
-public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows, List<HotKey> keys) {
+public record Usage(
+        List<Node> nodes, List<String> notReporting, List<Row> rows, List<HotKey> keys) {
     /** Among many keys, fewer samples are a coincidence. */
     private static final int MIN_SAMPLES = 5;
 
@@ -35,14 +36,22 @@ public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows,
     public record Node(String id, long startedMillis, long uptimeMillis) {}
 
     /**
-     * @param bucket null for locks, evicted rows, and requests that were shed before their table was known
+     * @param bucket null for locks, evicted rows, and requests that were shed before their table
+     *     was known
      * @param caller null for evicted rows, and for other callers unless the caller is an admin
      * @param quorum null unless ordinary keys are read or written with one
      * @param lowered whether the writes have chosen a weaker quorum than the bucket has now
      */
     public record Row(
-            Space space, @Nullable String bucket, @Nullable String caller, Kind kind,
-            @Nullable String quorum, int required, int n, boolean lowered, List<Count> counts) {
+            Space space,
+            @Nullable String bucket,
+            @Nullable String caller,
+            Kind kind,
+            @Nullable String quorum,
+            int required,
+            int n,
+            boolean lowered,
+            List<Count> counts) {
         public long requests() {
             return counts.stream().mapToLong(Count::requests).sum();
         }
@@ -51,22 +60,37 @@ public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows,
         public @Nullable String describeQuorum() {
             return switch (space) {
                 case STRONG, TABLE, LOCK -> "strong";
-                case ORDINARY, OTHER -> quorum == null ? null : required + " of " + n + ", " + quorum;
+                case ORDINARY, OTHER ->
+                        quorum == null ? null : required + " of " + n + ", " + quorum;
             };
         }
     }
 
     /** One node's part of a row. It never decreases while the node and the serial stay the same. */
-    public record Count(String node, long serial, long requests, long failures, long bytes, long micros) {}
+    public record Count(
+            String node, long serial, long requests, long failures, long bytes, long micros) {}
 
-    /** @param sharePercent of all operations that have a key */
+    /**
+     * @param sharePercent of all operations that have a key
+     */
     public record HotKey(
-            Space space, @Nullable String bucket, String key, double readsPerSecond, double writesPerSecond,
-            double sharePercent, long meanBytes, int siblings, List<String> replicas) {}
+            Space space,
+            @Nullable String bucket,
+            String key,
+            double readsPerSecond,
+            double writesPerSecond,
+            double sharePercent,
+            long meanBytes,
+            int siblings,
+            List<String> replicas) {}
 
-    /** @param reports null for a member that has sent none */
+    /**
+     * @param reports null for a member that has sent none
+     */
     public static Usage of(
-            ClusterMetadata metadata, SortedMap<String, @Nullable UsageReport> reports, Credential caller) {
+            ClusterMetadata metadata,
+            SortedMap<String, @Nullable UsageReport> reports,
+            Credential caller) {
         List<Node> nodes = new ArrayList<>();
         List<String> notReporting = new ArrayList<>();
         Map<Label, List<Count>> counts = new HashMap<>();
@@ -85,7 +109,14 @@ public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows,
                 Label label = asSeenBy(caller, row.label());
                 if (label != null) {
                     counts.computeIfAbsent(label, _ -> new ArrayList<>())
-                            .add(new Count(member.getKey(), row.serial(), row.requests(), row.failures(), row.bytes(), row.micros()));
+                            .add(
+                                    new Count(
+                                            member.getKey(),
+                                            row.serial(),
+                                            row.requests(),
+                                            row.failures(),
+                                            row.bytes(),
+                                            row.micros()));
                     if (row.hasOwnQuorum()) {
                         withOwnQuorum.add(label);
                     }
@@ -93,15 +124,23 @@ public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows,
             }
             for (SampledKey key : report.keys()) {
                 if (mayRead(caller, key.bucket())) {
-                    keys.computeIfAbsent(List.of(key.space(), key.bucket(), key.key()), _ -> new ArrayList<>()).add(key);
+                    keys.computeIfAbsent(
+                                    List.of(key.space(), key.bucket(), key.key()),
+                                    _ -> new ArrayList<>())
+                            .add(key);
                 }
             }
         }
         List<Row> rows = new ArrayList<>();
         counts.forEach((label, parts) ->
-                rows.add(row(label, withOwnQuorum.contains(label) && isLower(label, metadata), parts)));
+                rows.add(
+                        row(
+                                label,
+                                withOwnQuorum.contains(label) && isLower(label, metadata),
+                                parts)));
         rows.sort(Comparator.comparingLong(Row::requests).reversed().thenComparing(Row::toString));
-        return new Usage(nodes, notReporting, rows, hotKeys(List.copyOf(keys.values()), totalPerSecond));
+        return new Usage(
+                nodes, notReporting, rows, hotKeys(List.copyOf(keys.values()), totalPerSecond));
     }
 
     private static boolean isAdmin(Credential caller) {
@@ -120,7 +159,14 @@ public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows,
         }
         return (isAdmin(caller) || label.caller().equals(caller.name()))
                 ? label
-                : new Label(label.space(), label.bucket(), "", label.kind(), label.quorum(), label.required(), label.n());
+                : new Label(
+                        label.space(),
+                        label.bucket(),
+                        "",
+                        label.kind(),
+                        label.quorum(),
+                        label.required(),
+                        label.n());
     }
 
     private static boolean isLower(Label label, ClusterMetadata metadata) {
@@ -135,8 +181,16 @@ public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows,
     }
 
     private static Row row(Label label, boolean isLowered, List<Count> counts) {
-        return new Row(label.space(), orNull(label.bucket()), orNull(label.caller()), label.kind(),
-                orNull(label.quorum()), label.required(), label.n(), isLowered, counts);
+        return new Row(
+                label.space(),
+                orNull(label.bucket()),
+                orNull(label.caller()),
+                label.kind(),
+                orNull(label.quorum()),
+                label.required(),
+                label.n(),
+                isLowered,
+                counts);
     }
 
     private static @Nullable String orNull(String text) {
@@ -147,7 +201,10 @@ public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows,
         return keys.stream()
                 .filter(parts -> parts.stream().mapToInt(SampledKey::samples).sum() >= MIN_SAMPLES)
                 .map(parts -> hotKey(parts, totalPerSecond))
-                .sorted(Comparator.comparingDouble(HotKey::sharePercent).reversed().thenComparing(HotKey::key))
+                .sorted(
+                        Comparator.comparingDouble(HotKey::sharePercent)
+                                .reversed()
+                                .thenComparing(HotKey::key))
                 .limit(MAX_KEYS)
                 .toList();
     }
@@ -156,7 +213,8 @@ public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows,
         double reads = parts.stream().mapToDouble(SampledKey::readsPerSecond).sum();
         double writes = parts.stream().mapToDouble(SampledKey::writesPerSecond).sum();
         List<SampledKey> sized = parts.stream().filter(part -> part.meanBytes() > 0).toList();
-        double bytesPerSecond = sized.stream().mapToDouble(part -> part.perSecond() * part.meanBytes()).sum();
+        double bytesPerSecond =
+                sized.stream().mapToDouble(part -> part.perSecond() * part.meanBytes()).sum();
         return new HotKey(
                 parts.getFirst().space(),
                 orNull(parts.getFirst().bucket()),
@@ -164,8 +222,16 @@ public record Usage(List<Node> nodes, List<String> notReporting, List<Row> rows,
                 reads,
                 writes,
                 100 * (reads + writes) / totalPerSecond,
-                sized.isEmpty() ? 0 : Math.round(bytesPerSecond / sized.stream().mapToDouble(SampledKey::perSecond).sum()),
+                sized.isEmpty()
+                        ? 0
+                        : Math.round(
+                                bytesPerSecond
+                                        / sized.stream().mapToDouble(SampledKey::perSecond).sum()),
                 parts.stream().mapToInt(SampledKey::siblings).max().orElseThrow(),
-                parts.stream().flatMap(part -> part.replicas().stream()).distinct().sorted().toList());
+                parts.stream()
+                        .flatMap(part -> part.replicas().stream())
+                        .distinct()
+                        .sorted()
+                        .toList());
     }
 }

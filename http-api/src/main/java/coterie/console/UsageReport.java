@@ -58,7 +58,13 @@ public record UsageReport(
      * @param quorum the kind of quorum; without one, it is empty, and the numbers are 0
      */
     public record Label(
-            Space space, String bucket, String caller, Kind kind, String quorum, int required, int n) {}
+            Space space,
+            String bucket,
+            String caller,
+            Kind kind,
+            String quorum,
+            int required,
+            int n) {}
 
     /**
      * Cumulative counts.

@@ -1,6 +1,5 @@
 package coterie.http;
 
-import coterie.http.edge.UsageMeter;
 import static coterie.http.edge.ApiOperation.ADMIN;
 import static coterie.http.edge.ApiOperation.BACKUP;
 import static coterie.http.edge.ApiOperation.BUCKET_GET;
@@ -49,6 +48,7 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RouterBuilder;
+import coterie.http.edge.UsageMeter;
 import coterie.http.keys.BatchRoute;
 import coterie.http.keys.ChangesRoute;
 import coterie.http.keys.ContentReader;

@@ -1,7 +1,7 @@
 package coterie.telemetry;
 
-import java.util.List;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -140,7 +140,12 @@ export function advisorView() {
       ...(bucket && { bucket }),
     });
     return adviceLoader(
-      () => Promise.all([fetchJson(`v1/advice?${query}`), fetchJson("v1/cluster/staleness"), fetchJson("v1/cluster/usage")]),
+      () =>
+        Promise.all([
+          fetchJson(`v1/advice?${query}`),
+          fetchJson("v1/cluster/staleness"),
+          fetchJson("v1/cluster/usage"),
+        ]),
       ([advice, staleness, usage]) => {
         show(headline, recommendation(advice), loweredQuorumNotes(usage, bucket));
         show(settingsPanel, advice.cheapest && settingsCard(advice, bucket !== ""));

@@ -1,5 +1,5 @@
 // The Load view. Nodes report only cumulative counters; this module computes rates and keeps a short history of them.
-/** @import {LoadCounters, Load, Usage, View} from "./types.js" */
+/** @import {LoadCounters, Load, ClusterUsage, View} from "./types.js" */
 import { fetchJson } from "./api.js";
 import { card, h, latestOnlyLoader, note, show, svg, table } from "./dom.js";
 import { bucketsCard, hotKeysCard } from "./usage.js";
@@ -133,7 +133,7 @@ export function loadView() {
   const usageErrors = h("div");
   const usagePanel = h("div", { class: "stack" });
   const usageLoader = latestOnlyLoader(usageErrors);
-  /** @type {?Usage} */
+  /** @type {?ClusterUsage} */
   let earlierUsage = null;
   const COLUMNS = /** @type {const} */ (["reads", "writes", "p50", "p99", "failures", "overloaded", "cpuPercent"]);
   return {
@@ -144,7 +144,7 @@ export function loadView() {
     update() {
       usageLoader(
         () => fetchJson("v1/cluster/usage"),
-        (/** @type {Usage} */ usage) => {
+        (/** @type {ClusterUsage} */ usage) => {
           show(usagePanel, bucketsCard(earlierUsage, usage), hotKeysCard(usage));
           earlierUsage = usage;
         },

@@ -46,7 +46,7 @@
  * @typedef {{space: string, bucket: ?string, key: string, readsPerSecond: number, writesPerSecond: number,
  *   sharePercent: number, meanBytes: number, siblings: number, replicas: string[]}} HotKey
  * @typedef {{nodes: {id: string, startedMillis: number, uptimeMillis: number}[], notReporting: string[],
- *   rows: UsageRow[], keys: HotKey[]}} Usage
+ *   rows: UsageRow[], keys: HotKey[]}} ClusterUsage
  * @typedef {{wish: {n: number}, samples: number, samplesNeeded: number, settings: Setting[],
  *   recommended?: ?Setting, cheapest: ?Setting, warning: ?string, command: ?string}} Advice
  * @typedef {{millis: string, from: string, to: ?string, lost: boolean, text: string}} ScenarioStep

@@ -1,5 +1,5 @@
 // Who causes the load, as /v1/cluster/usage reports it.
-/** @import {Usage, UsageCount, UsageRow} from "./types.js" */
+/** @import {ClusterUsage, UsageCount, UsageRow} from "./types.js" */
 import { card, note, table } from "./dom.js";
 import { formatBytes, formatNumber } from "./words.js";
 
@@ -23,7 +23,7 @@ const totalOf = (row) => row.counts.reduce((sum, count) => sum + count.requests,
 
 /**
  * Returns a row's increase in one second. A node counts only if the same run of it has sent both reports.
- * @param {?Usage} earlier @param {Usage} current
+ * @param {?ClusterUsage} earlier @param {ClusterUsage} current
  * @returns {(row: UsageRow, metric: Exclude<keyof UsageCount, "node" | "serial">) => number}
  */
 function ratesBetween(earlier, current) {
@@ -42,7 +42,7 @@ function ratesBetween(earlier, current) {
     }, 0);
 }
 
-/** @param {?Usage} earlier @param {Usage} usage */
+/** @param {?ClusterUsage} earlier @param {ClusterUsage} usage */
 export function bucketsCard(earlier, usage) {
   const rate = ratesBetween(earlier, usage);
   const rows = usage.rows
@@ -78,7 +78,7 @@ export function bucketsCard(earlier, usage) {
   );
 }
 
-/** @param {Usage} usage */
+/** @param {ClusterUsage} usage */
 export function hotKeysCard({ keys }) {
   const cells = keys
     .slice(0, MAX_ROWS)
@@ -105,7 +105,7 @@ export function hotKeysCard({ keys }) {
   );
 }
 
-/** Warns of the callers that lower the quorum of this bucket, or of any. @param {Usage} usage @param {string} bucket */
+/** Warns of the callers that lower the quorum of this bucket, or of any. @param {ClusterUsage} usage @param {string} bucket */
 export const loweredQuorumNotes = ({ rows }, bucket) =>
   rows
     .filter((row) => row.lowered && (!bucket || row.bucket === bucket))

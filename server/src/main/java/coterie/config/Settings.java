@@ -1,25 +1,25 @@
 package coterie.config;
 
-import coterie.ring.Key;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import java.util.Objects;
-import java.util.List;
 import coterie.http.edge.ClientLimits;
 import coterie.http.edge.TrustedProxies;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.RingSettings;
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.SiblingLimits;
 import coterie.telemetry.TelemetrySettings;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * All settings of a node other than its {@code NodeIdentity}. Immutable; every value is within its
@@ -270,15 +270,24 @@ public record Settings(
     }
 
     private static List<String> meteredBuckets(SettingValues values) {
-        String list = Objects.requireNonNullElse(values.sources().text(Setting.METRICS_BUCKETS), "");
+        String list =
+                Objects.requireNonNullElse(values.sources().text(Setting.METRICS_BUCKETS), "");
         List<String> names =
-                Stream.of(list.split(",", -1)).map(String::strip).filter(name -> !name.isEmpty()).distinct().toList();
+                Stream.of(list.split(",", -1))
+                        .map(String::strip)
+                        .filter(name -> !name.isEmpty())
+                        .distinct()
+                        .toList();
         if (names.size() > MAX_METERED_BUCKETS) {
-            values.reject(Setting.METRICS_BUCKETS, "has " + names.size() + " names, but the limit is " + MAX_METERED_BUCKETS);
+            values.reject(
+                    Setting.METRICS_BUCKETS,
+                    "has " + names.size() + " names, but the limit is " + MAX_METERED_BUCKETS);
         }
         for (String name : names) {
             if (!Key.isClientBucket(name) && !TABLE_NAME.matcher(name).matches()) {
-                values.reject(Setting.METRICS_BUCKETS, "contains '" + name + "', which is no name of a bucket or a table");
+                values.reject(
+                        Setting.METRICS_BUCKETS,
+                        "contains '" + name + "', which is no name of a bucket or a table");
             }
         }
         return names;

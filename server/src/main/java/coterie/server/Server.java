@@ -1,6 +1,5 @@
 package coterie.server;
 
-import coterie.telemetry.Meters;
 import coterie.advice.WriteSampler;
 import coterie.config.HostNames;
 import coterie.config.NodeIdentity;
@@ -30,6 +29,7 @@ import coterie.server.timeline.Timeline;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.LockedDirectory;
+import coterie.telemetry.Meters;
 import coterie.telemetry.Spans;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -197,7 +197,8 @@ public final class Server {
 
     private HttpListener createHttpListener(HttpApi.Dependencies dependencies) {
         HttpEdge edge = HttpApi.create(vertx, dependencies);
-        edge.usage().export(settings.telemetry().meteredBuckets(), new Meters(dependencies.registry()));
+        edge.usage()
+                .export(settings.telemetry().meteredBuckets(), new Meters(dependencies.registry()));
         edge.mount(new DynamoEndpoint(dynamoDb::execute, edge, dependencies));
         return new HttpListener(edge, security.httpTlsOptions());
     }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -225,6 +226,15 @@ class SettingsTest {
         assertInvalid(flag(Setting.STORAGE_SHARDS, "0"), "1 to 256");
         assertInvalid(flag(Setting.BACKGROUND_BUDGET, "much"), "background.budget");
         assertInvalid(flag(Setting.LIMITS_SIBLINGS, "many"), "limits.siblings");
+        assertInvalid(flag(Setting.METRICS_BUCKETS, "carts, a*"), "metrics.buckets", "'a*'");
+        assertInvalid(
+                flag(
+                        Setting.METRICS_BUCKETS,
+                        IntStream.range(0, 101)
+                                .mapToObj(i -> "b" + i)
+                                .collect(Collectors.joining(","))),
+                "101 names",
+                "100");
     }
 
     @Test

@@ -1,17 +1,17 @@
 package coterie.cli.monitor;
 
-import java.util.concurrent.CompletableFuture;
-import coterie.cli.api.UnreachableException;
-import coterie.cli.api.ProblemException;
-import coterie.cli.api.ApiClient;
 import static coterie.cli.monitor.OutageOptions.parameter;
 
 import coterie.advice.Advice;
 import coterie.advice.Staleness;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
 import coterie.cli.options.DocumentCommand;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -68,7 +68,8 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
         // Beside the advice, so that a frozen member delays the command only once.
         ApiClient api = client();
         CompletableFuture<List<String>> warnings =
-                CompletableFuture.supplyAsync(() -> loweredQuorums(api), Thread::startVirtualThread);
+                CompletableFuture.supplyAsync(
+                        () -> loweredQuorums(api), Thread::startVirtualThread);
         Integer status = super.call();
         warnings.join().forEach(text -> System.err.println("coterie: warning: " + text));
         return status;

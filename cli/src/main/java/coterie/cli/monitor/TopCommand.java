@@ -1,7 +1,5 @@
 package coterie.cli.monitor;
 
-import java.util.Collection;
-import coterie.console.Usage;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.cli.api.ApiClient;
@@ -12,8 +10,10 @@ import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
+import coterie.console.Usage;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -65,13 +65,18 @@ public final class TopCommand implements Subcommand {
             description = "exit after this many updates (default: never)")
     private long count = Long.MAX_VALUE;
 
-    @Option(names = "--buckets", description = "show the load by bucket, caller, kind of request and quorum")
+    @Option(
+            names = "--buckets",
+            description = "show the load by bucket, caller, kind of request and quorum")
     private boolean showsBuckets;
 
     @Option(names = "--keys", description = "show the most used keys of the last minute")
     private boolean showsKeys;
 
-    @Option(names = "--rows", paramLabel = "N", description = "the most rows of --buckets and --keys (default: 20)")
+    @Option(
+            names = "--rows",
+            paramLabel = "N",
+            description = "the most rows of --buckets and --keys (default: 20)")
     private int maxRows = 20;
 
     private final Map<String, ApiClient> nodes = new ConcurrentHashMap<>();
@@ -111,10 +116,14 @@ public final class TopCommand implements Subcommand {
             if (showsKeys) {
                 lines.addAll(UsageText.keys(current, maxRows));
             }
-            show(update, lines,
+            show(
+                    update,
+                    lines,
                     current.notReporting().isEmpty()
                             ? List.of()
-                            : List.of("not reporting, because they are down or older: " + String.join(", ", current.notReporting())));
+                            : List.of(
+                                    "not reporting, because they are down or older: "
+                                            + String.join(", ", current.notReporting())));
             previous = current;
         }
     }

@@ -24,12 +24,14 @@ final class UsageText {
     private record CountId(String node, long serial) {}
 
     /** A row, and its increase in one second. */
-    private record Rates(Usage.Row row, double requests, double failures, double bytes, double micros) {}
+    private record Rates(
+            Usage.Row row, double requests, double failures, double bytes, double micros) {}
 
     private UsageText() {}
 
     static Usage fetch(ApiClient api) {
-        return AdminDocuments.read(api.get("/v1/cluster/usage").requireSuccess().body(), Usage.class);
+        return AdminDocuments.read(
+                api.get("/v1/cluster/usage").requireSuccess().body(), Usage.class);
     }
 
     /** The busiest rows, and all with a lowered quorum. */
@@ -46,10 +48,21 @@ final class UsageText {
         List<String> lines =
                 new ArrayList<>(
                         new TextTable<>(shown)
-                                .column("BUCKET", rates -> bucket(rates.row.space(), rates.row.bucket()))
-                                .column("CALLER", rates -> Objects.requireNonNullElse(rates.row.caller(), "(others)"))
+                                .column(
+                                        "BUCKET",
+                                        rates -> bucket(rates.row.space(), rates.row.bucket()))
+                                .column(
+                                        "CALLER",
+                                        rates ->
+                                                Objects.requireNonNullElse(
+                                                        rates.row.caller(), "(others)"))
                                 .column("KIND", rates -> rates.row.kind().label())
-                                .column("QUORUM", rates -> rates.row.lowered() ? rates.row.describeQuorum() + "*" : rates.row.describeQuorum())
+                                .column(
+                                        "QUORUM",
+                                        rates ->
+                                                rates.row.lowered()
+                                                        ? rates.row.describeQuorum() + "*"
+                                                        : rates.row.describeQuorum())
                                 .column("PER S", rates -> format(rates.requests))
                                 .column("FAILED/S", rates -> format(rates.failures))
                                 .column("KIB/S", rates -> format(rates.bytes / KIB))
@@ -77,7 +90,8 @@ final class UsageText {
         }
         Map<CountId, Usage.Count> before = new HashMap<>();
         for (Usage.Row row : earlier.rows()) {
-            row.counts().forEach(count -> before.put(new CountId(count.node(), count.serial()), count));
+            row.counts()
+                    .forEach(count -> before.put(new CountId(count.node(), count.serial()), count));
         }
         return current.rows().stream()
                 .map(row -> rates(row, before, seconds))
@@ -85,13 +99,16 @@ final class UsageText {
                 .toList();
     }
 
-    private static Rates rates(Usage.Row row, Map<CountId, Usage.Count> before, Map<String, Double> seconds) {
+    private static Rates rates(
+            Usage.Row row, Map<CountId, Usage.Count> before, Map<String, Double> seconds) {
         Rates sum = new Rates(row, 0, 0, 0, 0);
         for (Usage.Count now : row.counts()) {
             Double interval = seconds.get(now.node());
             if (interval != null) {
                 Usage.Count then =
-                        before.getOrDefault(new CountId(now.node(), now.serial()), new Usage.Count("", 0, 0, 0, 0, 0));
+                        before.getOrDefault(
+                                new CountId(now.node(), now.serial()),
+                                new Usage.Count("", 0, 0, 0, 0, 0));
                 sum =
                         new Rates(
                                 row,
@@ -105,7 +122,9 @@ final class UsageText {
     }
 
     private static @Nullable String meanMillis(Rates rates) {
-        return (rates.requests == 0 || rates.row.kind() == Kind.WAIT) ? null : format(rates.micros / rates.requests / 1e3);
+        return (rates.requests == 0 || rates.row.kind() == Kind.WAIT)
+                ? null
+                : format(rates.micros / rates.requests / 1e3);
     }
 
     static List<String> keys(Usage usage, int maxRows) {
@@ -116,12 +135,19 @@ final class UsageText {
         List<String> lines = new ArrayList<>(List.of("last 60 s, estimated"));
         lines.addAll(
                 new TextTable<>(shown)
-                        .column("BUCKET", key -> key.space() == Space.STRONG ? key.bucket() + " (strong)" : bucket(key.space(), key.bucket()))
+                        .column(
+                                "BUCKET",
+                                key ->
+                                        key.space() == Space.STRONG
+                                                ? key.bucket() + " (strong)"
+                                                : bucket(key.space(), key.bucket()))
                         .column("KEY", Usage.HotKey::key)
                         .column("READS/S", key -> format(key.readsPerSecond()))
                         .column("WRITES/S", key -> format(key.writesPerSecond()))
                         .column("SHARE", key -> format(key.sharePercent()) + "%")
-                        .column("MEAN KIB", key -> key.meanBytes() == 0 ? null : format(key.meanBytes() / KIB))
+                        .column(
+                                "MEAN KIB",
+                                key -> key.meanBytes() == 0 ? null : format(key.meanBytes() / KIB))
                         .column("SIBLINGS", key -> key.siblings() == 0 ? null : key.siblings())
                         .column("REPLICAS", key -> String.join(" ", key.replicas()))
                         .lines());
@@ -144,9 +170,14 @@ final class UsageText {
         };
     }
 
-    /** Two significant digits, because the figures are estimates or change from moment to moment. */
+    /**
+     * Two significant digits, because the figures are estimates or change from moment to moment.
+     */
     private static String format(double value) {
-        return BigDecimal.valueOf(value).round(new MathContext(2)).stripTrailingZeros().toPlainString();
+        return BigDecimal.valueOf(value)
+                .round(new MathContext(2))
+                .stripTrailingZeros()
+                .toPlainString();
     }
 
     /** A sentence for each caller that has lowered the quorum of this bucket, or of any. */
@@ -156,8 +187,12 @@ final class UsageText {
                 .map(row ->
                         "%s has written to '%s' with a weaker quorum than the bucket's (%s; total: %s), so reads can miss these writes whatever you set; see top --buckets"
                                 .formatted(
-                                        row.caller() == null ? "another caller" : "'" + row.caller() + "'",
-                                        row.bucket(), row.describeQuorum(), row.requests()))
+                                        row.caller() == null
+                                                ? "another caller"
+                                                : "'" + row.caller() + "'",
+                                        row.bucket(),
+                                        row.describeQuorum(),
+                                        row.requests()))
                 .toList();
     }
 }

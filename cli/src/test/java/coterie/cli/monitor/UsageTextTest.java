@@ -10,11 +10,21 @@ import org.junit.jupiter.api.Test;
 
 class UsageTextTest {
     private static Usage.Count count(String node, long serial, long requests) {
-        return new Usage.Count(node, serial, requests, requests / 10, 1_024 * requests, 500 * requests);
+        return new Usage.Count(
+                node, serial, requests, requests / 10, 1_024 * requests, 500 * requests);
     }
 
     private static Usage.Row row(String caller, int w, Usage.Count... counts) {
-        return new Usage.Row(Space.ORDINARY, "carts", caller, Kind.WRITE, "sloppy", w, 3, w == 1, List.of(counts));
+        return new Usage.Row(
+                Space.ORDINARY,
+                "carts",
+                caller,
+                Kind.WRITE,
+                "sloppy",
+                w,
+                3,
+                w == 1,
+                List.of(counts));
     }
 
     private static Usage usage(List<Usage.Node> nodes, Usage.Row... rows) {
@@ -26,12 +36,32 @@ class UsageTextTest {
     void ratesUseOnlyCountsThatContinue() {
         Usage earlier =
                 usage(
-                        List.of(new Usage.Node("n1", 1, 10_000), new Usage.Node("n2", 1, 10_000), new Usage.Node("n3", 1, 10_000), new Usage.Node("n5", 1, 10_000)),
-                        row("shop", 2, count("n1", 7, 1_000), count("n2", 7, 1_000), count("n3", 7, 1_000), count("n5", 7, 1_000)));
+                        List.of(
+                                new Usage.Node("n1", 1, 10_000),
+                                new Usage.Node("n2", 1, 10_000),
+                                new Usage.Node("n3", 1, 10_000),
+                                new Usage.Node("n5", 1, 10_000)),
+                        row(
+                                "shop",
+                                2,
+                                count("n1", 7, 1_000),
+                                count("n2", 7, 1_000),
+                                count("n3", 7, 1_000),
+                                count("n5", 7, 1_000)));
         Usage current =
                 usage(
-                        List.of(new Usage.Node("n1", 1, 12_000), new Usage.Node("n2", 2, 11_000), new Usage.Node("n4", 1, 12_000), new Usage.Node("n5", 1, 12_000)),
-                        row("shop", 2, count("n1", 7, 1_200), count("n2", 7, 10), count("n4", 7, 5_000), count("n5", 9, 40)),
+                        List.of(
+                                new Usage.Node("n1", 1, 12_000),
+                                new Usage.Node("n2", 2, 11_000),
+                                new Usage.Node("n4", 1, 12_000),
+                                new Usage.Node("n5", 1, 12_000)),
+                        row(
+                                "shop",
+                                2,
+                                count("n1", 7, 1_200),
+                                count("n2", 7, 10),
+                                count("n4", 7, 5_000),
+                                count("n5", 9, 40)),
                         row("idle", 2, count("n4", 8, 3)),
                         row("importer", 1, count("n4", 9, 1)));
 

@@ -1,12 +1,11 @@
 package coterie.dynamodb.operation;
 
-import coterie.dynamodb.store.Mutation;
-import coterie.ring.Key;
 import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.store.Futures;
+import coterie.dynamodb.store.Mutation;
 import coterie.dynamodb.store.Scope;
 import coterie.dynamodb.store.Store;
 import coterie.dynamodb.table.NoOpTableOptions;
@@ -14,6 +13,7 @@ import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
 import coterie.replication.membership.metadata.Grant.Role;
+import coterie.ring.Key;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,8 @@
 package coterie.dynamodb.operation;
 
-import static java.util.Objects.requireNonNull;
-import coterie.dynamodb.table.StorageKeys;
-import coterie.ring.Key;
 import static coterie.dynamodb.value.DynamoException.invalidParameter;
 import static coterie.dynamodb.value.DynamoException.validation;
+import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -16,11 +14,13 @@ import coterie.dynamodb.store.PageReader;
 import coterie.dynamodb.store.PageRequest;
 import coterie.dynamodb.table.Index;
 import coterie.dynamodb.table.ItemRules;
+import coterie.dynamodb.table.StorageKeys;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.Item;
 import coterie.replication.membership.metadata.Grant.Role;
+import coterie.ring.Key;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -139,9 +139,20 @@ final class PageOperation {
         return new TableUse(
                 page.table().name(),
                 TableUse.Kind.PAGE,
-                keys == null ? null : Key.of(page.bucket(), StorageKeys.prefix(keys.partitionKey())),
-                () -> prefix + TableUse.describe(page.keyAttributes(),
-                        name -> requireNonNull(expressions.keyConditions().get(name)).values().getFirst()),
+                keys == null
+                        ? null
+                        : Key.of(page.bucket(), StorageKeys.prefix(keys.partitionKey())),
+                () ->
+                        prefix
+                                + TableUse.describe(
+                                        page.keyAttributes(),
+                                        name ->
+                                                requireNonNull(
+                                                                expressions
+                                                                        .keyConditions()
+                                                                        .get(name))
+                                                        .values()
+                                                        .getFirst()),
                 0);
     }
 

@@ -22,7 +22,11 @@ import org.jspecify.annotations.Nullable;
  * @param partitionKey its value as text, which is built only if it is needed
  */
 public record TableUse(
-        String table, Kind kind, @Nullable Key key, Supplier<String> partitionKey, long writtenBytes) {
+        String table,
+        Kind kind,
+        @Nullable Key key,
+        Supplier<String> partitionKey,
+        long writtenBytes) {
     public enum Kind {
         READ,
         WRITE,
@@ -38,7 +42,8 @@ public record TableUse(
                 kind == Kind.WRITE ? item.sizeBytes() : 0);
     }
 
-    static String describe(List<KeyAttribute> keys, Function<String, @Nullable AttributeValue> valueOf) {
+    static String describe(
+            List<KeyAttribute> keys, Function<String, @Nullable AttributeValue> valueOf) {
         return keys.stream()
                 .filter(KeyAttribute::isPartitionKey)
                 .map(key -> ((Scalar) requireNonNull(valueOf.apply(key.name()))).text())

@@ -33,7 +33,8 @@ final class TransactionOperations {
                                 mapOrCancel(
                                         actions,
                                         action ->
-                                                call.prepare(action, tables.apply(action.tableName())))))
+                                                call.prepare(
+                                                        action, tables.apply(action.tableName())))))
                 .thenApply(items -> {
                     CapacityUsage usage = new CapacityUsage(call.request());
                     ObjectNode response = DynamoJson.object();
@@ -69,7 +70,10 @@ final class TransactionOperations {
                             mapOrCancel(
                                     actions,
                                     action ->
-                                            call.prepare(action, tables.apply(action.tableName()), usage));
+                                            call.prepare(
+                                                    action,
+                                                    tables.apply(action.tableName()),
+                                                    usage));
                     return call.store()
                             .transact(call.scope(), mutations, token)
                             .thenApply(result -> response(actions, tables, result, usage));

@@ -1,18 +1,18 @@
 package coterie.http.admin;
 
-import coterie.console.UsageReport;
-import coterie.http.edge.UsageMeter;
 import coterie.advice.WriteSample;
 import coterie.console.MemberReports;
 import coterie.console.SafetyAssessment;
 import coterie.console.SafetyReport;
 import coterie.console.StorageReport;
 import coterie.console.TrafficReport;
+import coterie.console.UsageReport;
 import coterie.http.document.ClusterDocument;
 import coterie.http.document.NodeDocument;
 import coterie.http.edge.Json;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
+import coterie.http.edge.UsageMeter;
 import coterie.replication.api.Health;
 import coterie.replication.api.LagReport;
 import coterie.replication.api.ReadCheckReport;

@@ -1,8 +1,5 @@
 package coterie.http.admin;
 
-import java.util.stream.Collectors;
-import coterie.ring.PartitionId;
-import coterie.console.SafetyReport;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.advice.Advice;
@@ -11,6 +8,7 @@ import coterie.advice.FaultTolerance;
 import coterie.advice.Staleness;
 import coterie.advice.WriteSample;
 import coterie.console.MemberReports.MemberResponse;
+import coterie.console.SafetyReport;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
@@ -24,6 +22,7 @@ import coterie.replication.membership.metadata.Grant;
 import coterie.replication.quorum.Outage;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +35,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -97,16 +97,20 @@ public record QuorumRoutes(ClusterView cluster, ClusterChanges changes, ReportRo
                     exchange, () -> AvailabilityForecast.of(healthy, down, without, mayRead));
             return;
         }
-        reports.gatherAndRespond(exchange, SafetyReport.TOPIC, responses -> {
-            SortedSet<NodeId> unusable = new TreeSet<>(down);
-            responses.forEach((member, response) -> {
-                SafetyReport report = response.report();
-                if (report == null || !report.ready()) {
-                    unusable.add(member);
-                }
-            });
-            return AvailabilityForecast.of(healthy.with(limits(responses)), unusable, without, mayRead);
-        });
+        reports.gatherAndRespond(
+                exchange,
+                SafetyReport.TOPIC,
+                responses -> {
+                    SortedSet<NodeId> unusable = new TreeSet<>(down);
+                    responses.forEach((member, response) -> {
+                        SafetyReport report = response.report();
+                        if (report == null || !report.ready()) {
+                            unusable.add(member);
+                        }
+                    });
+                    return AvailabilityForecast.of(
+                            healthy.with(limits(responses)), unusable, without, mayRead);
+                });
     }
 
     private static Outage.Limits limits(Map<NodeId, MemberResponse<SafetyReport>> responses) {
@@ -124,8 +128,11 @@ public record QuorumRoutes(ClusterView cluster, ClusterChanges changes, ReportRo
             if (report.strong().learningPartitions() > 0) {
                 fetchingStrongKeys.add(member);
             }
-            refilling.put(member, report.unverified().getOrDefault(member.value(), Set.of()).stream()
-                    .map(PartitionId::of).collect(Collectors.toSet()));
+            refilling.put(
+                    member,
+                    report.unverified().getOrDefault(member.value(), Set.of()).stream()
+                            .map(PartitionId::of)
+                            .collect(Collectors.toSet()));
         });
         return new Outage.Limits(full, refilling, fetchingStrongKeys);
     }

@@ -1,14 +1,13 @@
 package coterie.http.admin;
 
-import java.util.TreeMap;
-import coterie.console.UsageReport;
-import coterie.console.Usage;
 import coterie.console.MemberReports;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.console.SafetyAssessment;
 import coterie.console.SafetyReport;
 import coterie.console.StorageReport;
 import coterie.console.TrafficReport;
+import coterie.console.Usage;
+import coterie.console.UsageReport;
 import coterie.http.document.BucketsDocument;
 import coterie.http.document.BucketsDocument.Bucket;
 import coterie.http.edge.HttpExchange;
@@ -26,14 +25,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the endpoints that aggregate reports from all members: safety, load, usage, storage and bucket
- * names.
+ * Handles the endpoints that aggregate reports from all members: safety, load, usage, storage and
+ * bucket names.
  *
  * @param worker a single thread, so that aggregation never uses more than one core or delays the
  *     metrics; the request limit bounds its queue
@@ -96,11 +96,15 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
 
     public void usage(HttpExchange exchange) {
         Credential caller = exchange.telemetry().caller();
-        gatherAndRespond(exchange, UsageReport.TOPIC, responses -> {
-            SortedMap<String, @Nullable UsageReport> byMember = new TreeMap<>();
-            responses.forEach((id, response) -> byMember.put(id.value(), response.report()));
-            return Usage.of(cluster.metadata(), byMember, caller);
-        });
+        gatherAndRespond(
+                exchange,
+                UsageReport.TOPIC,
+                responses -> {
+                    SortedMap<String, @Nullable UsageReport> byMember = new TreeMap<>();
+                    responses.forEach(
+                            (id, response) -> byMember.put(id.value(), response.report()));
+                    return Usage.of(cluster.metadata(), byMember, caller);
+                });
     }
 
     public void storage(HttpExchange exchange) {

@@ -85,7 +85,13 @@ public final class HttpEdge {
         this.idleTimeout = limits.idleTimeout();
         this.meter = new RequestMeter(meters);
         this.admission = new AdmissionControl(cluster, meter);
-        this.sinks = new RequestTelemetry.Sinks(meter, new UsageMeter(cluster), cluster, spans, new UnknownHeaders(headers));
+        this.sinks =
+                new RequestTelemetry.Sinks(
+                        meter,
+                        new UsageMeter(cluster),
+                        cluster,
+                        spans,
+                        new UnknownHeaders(headers));
         this.clientQuotas = new ClientQuotas(limits, maxValueBytes, meters);
         RequestFilter filter =
                 new RequestFilter(

@@ -44,20 +44,30 @@ final class KeySampler {
     /** It holds the name's bytes, and not what they were taken from, which can be a large item. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Sample(
-            Space space, String bucket, byte[] name, Key key, @Nullable Quorum quorum,
-            boolean isWrite, long bytes, int siblings) {}
+            Space space,
+            String bucket,
+            byte[] name,
+            Key key,
+            @Nullable Quorum quorum,
+            boolean isWrite,
+            long bytes,
+            int siblings) {}
 
-    private record Second(long number, AtomicLong count, AtomicReferenceArray<@Nullable Sample> samples) {}
+    private record Second(
+            long number, AtomicLong count, AtomicReferenceArray<@Nullable Sample> samples) {}
 
     private record Name(Space space, String bucket, String key) {}
 
-    /** @param perSecond the part of the node's rate for which the sample stands */
+    /**
+     * @param perSecond the part of the node's rate for which the sample stands
+     */
     private record Weighted(Sample sample, double perSecond) {}
 
     private final LongSupplier nanoClock;
     private final Supplier<RandomGenerator> random;
     private final long startNanos;
-    private final AtomicReferenceArray<@Nullable Second> seconds = new AtomicReferenceArray<>(SECONDS);
+    private final AtomicReferenceArray<@Nullable Second> seconds =
+            new AtomicReferenceArray<>(SECONDS);
 
     KeySampler(LongSupplier nanoClock, Supplier<RandomGenerator> random) {
         this.nanoClock = nanoClock;
@@ -77,7 +87,15 @@ final class KeySampler {
             boolean isWrite = use.kind() == Kind.WRITE || use.space() == Space.LOCK;
             second.samples.set(
                     (int) slot,
-                    new Sample(use.space(), use.bucket(), nameOf(use, key), key, use.quorum(), isWrite, bytes, siblings));
+                    new Sample(
+                            use.space(),
+                            use.bucket(),
+                            nameOf(use, key),
+                            key,
+                            use.quorum(),
+                            isWrite,
+                            bytes,
+                            siblings));
         }
     }
 
@@ -90,7 +108,12 @@ final class KeySampler {
                 return second;
             }
             seconds.compareAndSet(
-                    index, second, new Second(number, new AtomicLong(), new AtomicReferenceArray<>(SAMPLES_PER_SECOND)));
+                    index,
+                    second,
+                    new Second(
+                            number,
+                            new AtomicLong(),
+                            new AtomicReferenceArray<>(SAMPLES_PER_SECOND)));
         }
     }
 
@@ -125,13 +148,16 @@ final class KeySampler {
             for (int slot = 0; slot < size; slot++) {
                 Sample sample = second.samples.get(slot);
                 if (sample != null) {
-                    byName.computeIfAbsent(new Name(sample.space, sample.bucket, printable(sample.name)), _ -> new ArrayList<>())
+                    byName.computeIfAbsent(
+                                    new Name(sample.space, sample.bucket, printable(sample.name)),
+                                    _ -> new ArrayList<>())
                             .add(new Weighted(sample, count / windowSeconds / size));
                 }
             }
         }
         Comparator<Map.Entry<Name, List<Weighted>>> byRate =
-                Comparator.comparingDouble(entry -> perSecond(entry.getValue(), true) + perSecond(entry.getValue(), false));
+                Comparator.comparingDouble(entry ->
+                        perSecond(entry.getValue(), true) + perSecond(entry.getValue(), false));
         return new Estimate(
                 total,
                 byName.entrySet().stream()
@@ -158,7 +184,12 @@ final class KeySampler {
                 samples.size(),
                 perSecond(weighted, false),
                 perSecond(weighted, true),
-                Math.round(samples.stream().mapToLong(Sample::bytes).filter(bytes -> bytes > 0).average().orElse(0)),
+                Math.round(
+                        samples.stream()
+                                .mapToLong(Sample::bytes)
+                                .filter(bytes -> bytes > 0)
+                                .average()
+                                .orElse(0)),
                 samples.stream().mapToInt(Sample::siblings).max().orElseThrow(),
                 replicas(samples.getLast(), cluster));
     }
@@ -170,10 +201,16 @@ final class KeySampler {
             n = quorum == null ? cluster.metadata().bucket(sample.bucket).n() : quorum.n();
         } else {
             StrongKeyMetadata strong = cluster.metadata().strong();
-            n = strong.hasReplicaCount() ? strong.replicaCount() : StrongKeyMetadata.DEFAULT_REPLICA_COUNT;
+            n =
+                    strong.hasReplicaCount()
+                            ? strong.replicaCount()
+                            : StrongKeyMetadata.DEFAULT_REPLICA_COUNT;
         }
         return cluster
-                .preferenceList(cluster.ring().partitioner().of(sample.key), n, quorum == null ? Quorum.Kind.STRICT : quorum.kind())
+                .preferenceList(
+                        cluster.ring().partitioner().of(sample.key),
+                        n,
+                        quorum == null ? Quorum.Kind.STRICT : quorum.kind())
                 .primaries()
                 .stream()
                 .map(NodeId::value)

@@ -127,7 +127,11 @@ public final class RequestTelemetry {
     void recordUse(Use use, int status, long nanos, long readBytes, int siblings) {
         if (caller != null && UsageMeter.isCounted(status)) {
             boolean hasFailed = isThrottled || UsageMeter.isFailure(status);
-            sinks.usage().record(use, caller.name(), new UsageMeter.Outcome(hasFailed, nanos, readBytes, siblings));
+            sinks.usage()
+                    .record(
+                            use,
+                            caller.name(),
+                            new UsageMeter.Outcome(hasFailed, nanos, readBytes, siblings));
         }
     }
 

@@ -237,7 +237,13 @@ public final class Subrequests<R extends Subrequests.Result> {
         meter.recordOperation(slot.request.operation(), result.status(), nanos);
         Use use = slot.request.use();
         if (use != null) {
-            exchange.telemetry().recordUse(use, result.status(), nanos, result.valueBytes(), result.siblingCount());
+            exchange.telemetry()
+                    .recordUse(
+                            use,
+                            result.status(),
+                            nanos,
+                            result.valueBytes(),
+                            result.siblingCount());
         }
         Problem problem = result.problem();
         if (problem != null) {

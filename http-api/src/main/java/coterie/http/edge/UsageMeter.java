@@ -63,7 +63,13 @@ public final class UsageMeter {
 
         UsageReport.Row toRow(Label label) {
             return new UsageReport.Row(
-                    label, hasOwnQuorum, serial, requests.sum(), failures.sum(), bytes.sum(), micros.sum());
+                    label,
+                    hasOwnQuorum,
+                    serial,
+                    requests.sum(),
+                    failures.sum(),
+                    bytes.sum(),
+                    micros.sum());
         }
     }
 
@@ -112,10 +118,23 @@ public final class UsageMeter {
     }
 
     private static void register(Meters meters, Counts counts, String... tags) {
-        meters.counter("coterie.bucket.requests", "Operations on the bucket", counts.requests::sum, tags);
-        meters.counter("coterie.bucket.failures", "Those that ended with 429 or 5xx", counts.failures::sum, tags);
-        meters.counter("coterie.bucket.bytes", "The bytes that they wrote and returned", counts.bytes::sum, tags);
-        meters.counter("coterie.bucket.seconds", "The time that they took, except waits", () -> counts.micros.sum() / 1e6, tags);
+        meters.counter(
+                "coterie.bucket.requests", "Operations on the bucket", counts.requests::sum, tags);
+        meters.counter(
+                "coterie.bucket.failures",
+                "Those that ended with 429 or 5xx",
+                counts.failures::sum,
+                tags);
+        meters.counter(
+                "coterie.bucket.bytes",
+                "The bytes that they wrote and returned",
+                counts.bytes::sum,
+                tags);
+        meters.counter(
+                "coterie.bucket.seconds",
+                "The time that they took, except waits",
+                () -> counts.micros.sum() / 1e6,
+                tags);
     }
 
     static boolean isFailure(int status) {
@@ -124,7 +143,8 @@ public final class UsageMeter {
 
     /** A caller without access must not be able to create rows. */
     static boolean isCounted(int status) {
-        return status != ProblemCode.UNAUTHORIZED.status() && status != ProblemCode.FORBIDDEN.status();
+        return status != ProblemCode.UNAUTHORIZED.status()
+                && status != ProblemCode.FORBIDDEN.status();
     }
 
     void record(Use use, String caller, Outcome outcome) {
@@ -147,14 +167,24 @@ public final class UsageMeter {
         Quorum quorum = use.quorum();
         return quorum == null
                 ? new Label(use.space(), use.bucket(), caller, use.kind(), "", 0, 0)
-                : new Label(use.space(), use.bucket(), caller, use.kind(),
-                        Objects.requireNonNull(QUORUM_LABELS.get(quorum.kind())), quorum.required(), quorum.n());
+                : new Label(
+                        use.space(),
+                        use.bucket(),
+                        caller,
+                        use.kind(),
+                        Objects.requireNonNull(QUORUM_LABELS.get(quorum.kind())),
+                        quorum.required(),
+                        quorum.n());
     }
 
     private void onEvicted(@Nullable Label label, @Nullable Counts counts) {
         if (label != null && counts != null) {
             Objects.requireNonNull(evicted.get(label.kind()))
-                    .add(counts.requests.sum(), counts.failures.sum(), counts.bytes.sum(), counts.micros.sum());
+                    .add(
+                            counts.requests.sum(),
+                            counts.failures.sum(),
+                            counts.bytes.sum(),
+                            counts.micros.sum());
         }
     }
 

@@ -37,7 +37,12 @@ public record Use(
 
     /** A use of something that is stored under another name than its own. */
     public static Use named(
-            Space space, String bucket, Kind kind, Key key, Supplier<String> name, long writtenBytes) {
+            Space space,
+            String bucket,
+            Kind kind,
+            Key key,
+            Supplier<String> name,
+            long writtenBytes) {
         return new Use(space, bucket, kind, null, false, key, name, writtenBytes);
     }
 

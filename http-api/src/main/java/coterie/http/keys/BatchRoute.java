@@ -1,6 +1,5 @@
 package coterie.http.keys;
 
-import coterie.http.edge.Use;
 import coterie.console.UsageReport.Kind;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
@@ -15,6 +14,7 @@ import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.Subrequests;
+import coterie.http.edge.Use;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.membership.metadata.Grant;
 import coterie.ring.Key;
@@ -180,7 +180,8 @@ public record BatchRoute(
             }
         }
 
-        private static Item failure(@Nullable Key key, ApiOperation operation, RequestRejectedException rejection) {
+        private static Item failure(
+                @Nullable Key key, ApiOperation operation, RequestRejectedException rejection) {
             KeyResult result = KeyResult.failed(key, rejection.problem());
             return new Item(key, operation, null, (_, listener) -> listener.accept(result));
         }
@@ -208,10 +209,19 @@ public record BatchRoute(
                     repeatedKeys.contains(key) ? requested.withoutAttempt() : requested;
             KeyOperations keys = route.keyOperations();
             return isRead
-                    ? new Item(key, operation, keys.use(key, Kind.READ, options),
-                            (timeoutNanos, listener) -> keys.read(key, context, options, timeoutNanos, listener))
-                    : new Item(key, operation, keys.use(key, write, options),
-                            (timeoutNanos, listener) -> keys.write(key, write, context, options, timeoutNanos, listener));
+                    ? new Item(
+                            key,
+                            operation,
+                            keys.use(key, Kind.READ, options),
+                            (timeoutNanos, listener) ->
+                                    keys.read(key, context, options, timeoutNanos, listener))
+                    : new Item(
+                            key,
+                            operation,
+                            keys.use(key, write, options),
+                            (timeoutNanos, listener) ->
+                                    keys.write(
+                                            key, write, context, options, timeoutNanos, listener));
         }
 
         private KeyWrite parseMapUpdate(Key key, KeyEntry fields) {

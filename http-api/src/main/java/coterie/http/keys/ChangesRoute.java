@@ -1,10 +1,9 @@
 package coterie.http.keys;
 
-import coterie.http.edge.Use;
-import coterie.console.UsageReport.Space;
-import coterie.console.UsageReport.Kind;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
@@ -13,6 +12,7 @@ import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.http.edge.ServerSentEvents;
 import coterie.http.edge.StreamedResponse;
+import coterie.http.edge.Use;
 import coterie.replication.api.Failure;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;

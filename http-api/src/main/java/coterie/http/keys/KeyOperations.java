@@ -1,14 +1,14 @@
 package coterie.http.keys;
 
-import coterie.http.edge.Use;
-import coterie.console.UsageReport.Space;
 import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.Use;
 import coterie.http.edge.VersionGate;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
@@ -60,8 +60,12 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                 switch (action) {
                     case KeyWrite.Store store -> store.value().sizeBytes();
                     case KeyWrite.UpdateMap(MapUpdate update) ->
-                            update.added().stream().mapToLong(entry -> entry.field().length() + entry.text().length()).sum();
-                    case KeyWrite.Restore restore -> restore.values().stream().mapToLong(Value::sizeBytes).sum();
+                            update.added().stream()
+                                    .mapToLong(
+                                            entry -> entry.field().length() + entry.text().length())
+                                    .sum();
+                    case KeyWrite.Restore restore ->
+                            restore.values().stream().mapToLong(Value::sizeBytes).sum();
                     case KeyWrite.Touch _, KeyWrite.StoreTouched _ -> 0;
                 };
         return options.applyTo(Use.of(Space.ORDINARY, key, Kind.WRITE, bytes), cluster);

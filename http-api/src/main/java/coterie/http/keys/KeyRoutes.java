@@ -1,8 +1,7 @@
 package coterie.http.keys;
 
-import coterie.http.edge.Use;
-import coterie.console.UsageReport.Space;
 import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.Expiry;
@@ -12,6 +11,7 @@ import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.Use;
 import coterie.http.edge.VersionGate;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
@@ -67,7 +67,8 @@ public final class KeyRoutes {
         exchange.telemetry()
                 .setUse(
                         replica == null
-                                ? keyOperations.use(key, waitNanos > 0 ? Kind.WAIT : Kind.READ, options)
+                                ? keyOperations.use(
+                                        key, waitNanos > 0 ? Kind.WAIT : Kind.READ, options)
                                 : Use.of(Space.ORDINARY, key, Kind.READ, 0));
         if (waitNanos > 0) {
             watch(exchange, key, context, options, waitNanos);

@@ -1,9 +1,7 @@
 package coterie.http.keys;
 
-import java.util.Objects;
-import coterie.http.edge.Use;
-import coterie.console.UsageReport.Space;
 import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
@@ -13,6 +11,7 @@ import coterie.http.edge.Offload;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.Use;
 import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyValueStore;
@@ -27,6 +26,7 @@ import coterie.storage.KeyRange;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -69,7 +69,13 @@ public final class ListRoute {
         RequestHeaders options =
                 RequestHeaders.read(exchange.headers(), RequestKind.LISTING, bucket, cluster);
         Use use = Use.of(Space.ORDINARY, bucket, Kind.SCAN);
-        list(exchange, target, Objects.requireNonNullElse(options.applyTo(use, cluster), use), options, store::list, store::range);
+        list(
+                exchange,
+                target,
+                Objects.requireNonNullElse(options.applyTo(use, cluster), use),
+                options,
+                store::list,
+                store::range);
     }
 
     /**
@@ -89,7 +95,11 @@ public final class ListRoute {
         Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
         KeyRange range = RangeQuery.parse(bucket, parameters, cluster.ring().partitioner());
         byte[] prefix = range == null ? NO_PREFIX : range.prefix();
-        exchange.telemetry().setUse(Key.isWithinOneCollection(bucket, prefix) ? use.withKey(Key.of(bucket, prefix)) : use);
+        exchange.telemetry()
+                .setUse(
+                        Key.isWithinOneCollection(bucket, prefix)
+                                ? use.withKey(Key.of(bucket, prefix))
+                                : use);
         if (range == null) {
             ListRequest request = parseListRequest(parameters, bucket, options);
             addCoordinatorHeaders(exchange);

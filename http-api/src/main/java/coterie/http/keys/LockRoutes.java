@@ -1,8 +1,7 @@
 package coterie.http.keys;
 
-import coterie.http.edge.Use;
-import coterie.console.UsageReport.Space;
 import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
@@ -15,6 +14,7 @@ import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.Use;
 import coterie.replication.membership.metadata.Grant;
 import coterie.replication.strong.lock.LockName;
 import coterie.replication.strong.lock.LockOutcome;
@@ -111,7 +111,8 @@ public final class LockRoutes {
     private void submit(HttpExchange exchange, LockRequest request, long maxNanos) {
         long timeoutNanos = Math.min(HeaderValues.timeoutNanos(exchange.headers()), maxNanos);
         LockName name = request.name();
-        exchange.telemetry().setUse(Use.named(Space.LOCK, "", Kind.WAIT, name.key(), name::value, 0));
+        exchange.telemetry()
+                .setUse(Use.named(Space.LOCK, "", Kind.WAIT, name.key(), name::value, 0));
         AtomicBoolean hasDisconnected = new AtomicBoolean();
         exchange.request().response().closeHandler(_ -> hasDisconnected.set(true));
         admission.admit(

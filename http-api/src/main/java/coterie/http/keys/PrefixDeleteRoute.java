@@ -1,9 +1,7 @@
 package coterie.http.keys;
 
-import java.util.function.Function;
-import coterie.http.edge.Use;
-import coterie.console.UsageReport.Space;
 import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
 import coterie.http.edge.HttpExchange;
@@ -15,12 +13,12 @@ import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.http.edge.Subrequests;
+import coterie.http.edge.Use;
 import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
-import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.scan.PrefixDelete;
 import coterie.ring.Key;
@@ -30,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,9 +52,23 @@ public record PrefixDeleteRoute(
         ListRequest page = parseListRequest(target, bucket, read);
         PrefixDelete delete =
                 new PrefixDelete.Ordinary(
-                        keyOperations.store(), keyOperations.cluster(), System::nanoTime, page, write.requiredReplicas());
-        exchange.telemetry().setUse(read.applyTo(Use.of(Space.ORDINARY, bucket, Kind.SCAN), keyOperations.cluster()));
-        new PageDelete(exchange, bucket, read, delete, key -> keyOperations.use(key, KeyWrite.Store.DELETE, write)).start();
+                        keyOperations.store(),
+                        keyOperations.cluster(),
+                        System::nanoTime,
+                        page,
+                        write.requiredReplicas());
+        exchange.telemetry()
+                .setUse(
+                        read.applyTo(
+                                Use.of(Space.ORDINARY, bucket, Kind.SCAN),
+                                keyOperations.cluster()));
+        new PageDelete(
+                        exchange,
+                        bucket,
+                        read,
+                        delete,
+                        key -> keyOperations.use(key, KeyWrite.Store.DELETE, write))
+                .start();
     }
 
     public void deleteStrong(HttpExchange exchange, RequestTarget target) {
@@ -66,7 +79,13 @@ public record PrefixDeleteRoute(
         ListRequest page = parseListRequest(target, bucket, options);
         PrefixDelete delete = new PrefixDelete.Strong(strongKeys, System::nanoTime, page);
         exchange.telemetry().setUse(Use.of(Space.STRONG, bucket, Kind.SCAN));
-        new PageDelete(exchange, bucket, options, delete, key -> Use.of(Space.STRONG, key, Kind.WRITE, 0)).start();
+        new PageDelete(
+                        exchange,
+                        bucket,
+                        options,
+                        delete,
+                        key -> Use.of(Space.STRONG, key, Kind.WRITE, 0))
+                .start();
     }
 
     private ListRequest parseListRequest(
@@ -88,7 +107,6 @@ public record PrefixDeleteRoute(
         public @Nullable Use use() {
             return page.useOf.apply(key);
         }
-
 
         @Override
         public void start(long timeoutNanos, Consumer<KeyResult> listener) {
@@ -126,7 +144,11 @@ public record PrefixDeleteRoute(
         private @Nullable Problem failure;
 
         PageDelete(
-                HttpExchange exchange, String bucket, RequestHeaders options, PrefixDelete delete, Function<Key, @Nullable Use> useOf) {
+                HttpExchange exchange,
+                String bucket,
+                RequestHeaders options,
+                PrefixDelete delete,
+                Function<Key, @Nullable Use> useOf) {
             this.exchange = exchange;
             this.bucket = bucket;
             this.options = options;

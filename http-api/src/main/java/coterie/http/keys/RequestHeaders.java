@@ -1,15 +1,15 @@
 package coterie.http.keys;
 
-import coterie.replication.api.QuorumSpec;
-import coterie.http.edge.Use;
 import coterie.console.UsageReport.Kind;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.Use;
 import coterie.http.edge.VersionGate;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOptions;
 import coterie.replication.membership.ClusterView;
@@ -274,10 +274,13 @@ public record RequestHeaders(
         BucketProperties bucket = cluster.metadata().bucket(use.bucket());
         int members = cluster.eligibleOwnerCount();
         ReplicaCount defaultCount = use.kind() == Kind.WRITE ? bucket.w() : bucket.r();
-        QuorumSpec quorum = QuorumSpec.fromRequest(n, requiredReplicas, kind, defaultCount, bucket, members);
+        QuorumSpec quorum =
+                QuorumSpec.fromRequest(n, requiredReplicas, kind, defaultCount, bucket, members);
         return quorum == null
                 ? null
-                : use.withQuorum(quorum.resolve(members), n != null || requiredReplicas != null || kind != null);
+                : use.withQuorum(
+                        quorum.resolve(members),
+                        n != null || requiredReplicas != null || kind != null);
     }
 
     boolean isSession() {

@@ -1,10 +1,9 @@
 package coterie.http.keys;
 
-import coterie.http.edge.Use;
-import coterie.console.UsageReport.Space;
-import coterie.console.UsageReport.Kind;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
@@ -16,6 +15,7 @@ import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.Use;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.RequestTrace;
@@ -235,7 +235,11 @@ public final class StrongKeyRoutes {
         exchange.telemetry()
                 .setUse(
                         request.action() instanceof StrongRequest.Change change
-                                ? Use.of(Space.STRONG, request.key(), Kind.WRITE, change.value().sizeBytes())
+                                ? Use.of(
+                                        Space.STRONG,
+                                        request.key(),
+                                        Kind.WRITE,
+                                        change.value().sizeBytes())
                                 : Use.of(Space.STRONG, request.key(), Kind.READ, 0));
         Consumer<StrongOutcome> onOutcome =
                 outcome -> {

@@ -1,11 +1,9 @@
 package coterie.http.keys;
 
-import coterie.storage.version.Value;
-import coterie.http.edge.Use;
-import coterie.console.UsageReport.Space;
-import coterie.console.UsageReport.Kind;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
@@ -18,6 +16,7 @@ import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.Use;
 import coterie.replication.api.Failure;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
@@ -30,6 +29,7 @@ import coterie.replication.strong.register.Condition;
 import coterie.replication.strong.register.FencingToken;
 import coterie.replication.strong.transaction.TransactionRecord;
 import coterie.ring.Key;
+import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -195,7 +195,11 @@ public record TransactionRoutes(
     private void readSnapshot(HttpExchange exchange, List<Key> requestedKeys, long timeoutNanos) {
         requestedKeys.forEach(
                 key -> RequestFilter.requireRole(exchange, Grant.Role.READ, key.bucket()));
-        exchange.telemetry().setUses(requestedKeys.stream().map(key -> Use.of(Space.STRONG, key, Kind.READ, 0)).toList());
+        exchange.telemetry()
+                .setUses(
+                        requestedKeys.stream()
+                                .map(key -> Use.of(Space.STRONG, key, Kind.READ, 0))
+                                .toList());
         Consumer<SnapshotOutcome> onOutcome =
                 outcome -> exchange.runOnEventLoop(() -> respond(exchange, requestedKeys, outcome));
         admission.admit(

@@ -1,9 +1,9 @@
 package coterie.http.edge;
 
-import coterie.console.UsageReport;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.console.UsageReport;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.ring.await.Await;
@@ -124,10 +124,13 @@ class BurstTest {
 
         UsageReport report = api.edge().usage().report();
 
-        assertThat(report.rows()).singleElement().satisfies(row -> {
-            assertThat(row.requests()).isEqualTo(2 * CLIENTS);
-            assertThat(row.failures()).isEqualTo(2 * (CLIENTS - LoadShedder.MAX_STARTS_PER_ITERATION));
-        });
+        assertThat(report.rows())
+                .singleElement()
+                .satisfies(row -> {
+                    assertThat(row.requests()).isEqualTo(2 * CLIENTS);
+                    assertThat(row.failures())
+                            .isEqualTo(2 * (CLIENTS - LoadShedder.MAX_STARTS_PER_ITERATION));
+                });
         assertThat(report.keys().stream().mapToInt(UsageReport.SampledKey::samples).sum())
                 .isGreaterThan(2 * LoadShedder.MAX_STARTS_PER_ITERATION);
     }

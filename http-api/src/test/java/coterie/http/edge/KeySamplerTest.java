@@ -41,12 +41,25 @@ class KeySamplerTest {
     @ParameterizedTest
     @CsvSource({"ORDINARY, b, hot", "ORDINARY, b@, hot/", "STRONG, b, hot", "TABLE, b, hot"})
     void keyWithFivePercentStandsOutAmongAMillion(Space space, String bucket, String expected) {
-        run(90, 2_000, i -> {
-            String name = random.nextInt(20) == 0 ? "hot" : "k" + random.nextInt(1_000_000);
-            return space == Space.TABLE
-                    ? Use.named(space, bucket, Kind.READ, key("~1@", name + "/" + i), () -> name, 0)
-                    : Use.of(space, key(bucket, Key.hasCollections(bucket) ? name + "/" + i : name), Kind.READ, 0);
-        });
+        run(
+                90,
+                2_000,
+                i -> {
+                    String name = random.nextInt(20) == 0 ? "hot" : "k" + random.nextInt(1_000_000);
+                    return space == Space.TABLE
+                            ? Use.named(
+                                    space,
+                                    bucket,
+                                    Kind.READ,
+                                    key("~1@", name + "/" + i),
+                                    () -> name,
+                                    0)
+                            : Use.of(
+                                    space,
+                                    key(bucket, Key.hasCollections(bucket) ? name + "/" + i : name),
+                                    Kind.READ,
+                                    0);
+                });
 
         KeySampler.Estimate estimate = sampler.estimate(cluster);
 
@@ -56,8 +69,10 @@ class KeySamplerTest {
         assertThat(first.meanBytes()).isEqualTo(100);
         assertThat(first.replicas()).hasSize(3);
         assertThat(estimate.operationsPerSecond()).isCloseTo(2_000, withinPercentage(1));
-        assertThat(estimate.heaviest()).hasSize(KeySampler.MAX_REPORTED_KEYS)
-                .filteredOn(sampled -> sampled.samples() >= 5).containsExactly(first);
+        assertThat(estimate.heaviest())
+                .hasSize(KeySampler.MAX_REPORTED_KEYS)
+                .filteredOn(sampled -> sampled.samples() >= 5)
+                .containsExactly(first);
     }
 
     @Test
@@ -68,7 +83,8 @@ class KeySamplerTest {
         List<SampledKey> keys = sampler.estimate(cluster).heaviest();
 
         assertThat(keys).extracting(SampledKey::key).containsExactly("burst", "steady");
-        assertThat(keys.getFirst().readsPerSecond()).isCloseTo(100_000 / 31.0, withinPercentage(0.1));
+        assertThat(keys.getFirst().readsPerSecond())
+                .isCloseTo(100_000 / 31.0, withinPercentage(0.1));
         assertThat(keys.getLast().readsPerSecond()).isCloseTo(300 / 31.0, withinPercentage(0.1));
         nanos += TimeUnit.SECONDS.toNanos(KeySampler.SECONDS);
         assertThat(sampler.estimate(cluster).heaviest()).isEmpty();
@@ -77,7 +93,10 @@ class KeySamplerTest {
     @Test
     void namesAreShortAndCannotControlATerminal() {
         sampler.record(read("\u001b[2J\n\u009b\u202e100% thé"), 0, 0);
-        sampler.record(Use.named(Space.TABLE, "t", Kind.READ, key("~1@", "k"), () -> "x".repeat(2_048), 0), 0, 0);
+        sampler.record(
+                Use.named(Space.TABLE, "t", Kind.READ, key("~1@", "k"), () -> "x".repeat(2_048), 0),
+                0,
+                0);
 
         assertThat(sampler.estimate(cluster).heaviest())
                 .extracting(SampledKey::key)

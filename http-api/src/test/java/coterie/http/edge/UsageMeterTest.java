@@ -11,10 +11,10 @@ import coterie.http.FakeStore;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.ReportService;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
-import coterie.replication.api.ReportService;
 import coterie.ring.Key;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,8 @@ class UsageMeterTest {
     private final UsageMeter meter = new UsageMeter(cluster);
 
     private static Use write(String bucket, Quorum quorum, boolean isOwn) {
-        return Use.of(Space.ORDINARY, Key.of(bucket, "k".getBytes(UTF_8)), Kind.WRITE, 10).withQuorum(quorum, isOwn);
+        return Use.of(Space.ORDINARY, Key.of(bucket, "k".getBytes(UTF_8)), Kind.WRITE, 10)
+                .withQuorum(quorum, isOwn);
     }
 
     private static Use write(String bucket) {
@@ -46,7 +47,8 @@ class UsageMeterTest {
     void oneWriteWithALowerWAppearsAmongAHundredThousand() {
         for (int i = 0; i < 100_000; i++) {
             if (i == 1_000) {
-                meter.record(write("b", new Quorum(3, 1, Quorum.Kind.SLOPPY), true), "importer", OK);
+                meter.record(
+                        write("b", new Quorum(3, 1, Quorum.Kind.SLOPPY), true), "importer", OK);
             }
             meter.record(write("b"), "shop", OK);
         }
@@ -70,8 +72,15 @@ class UsageMeterTest {
             int n, int w, Quorum.Kind kind, boolean isOwn, boolean isMarked) {
         meter.record(write("b", new Quorum(n, w, kind), isOwn), "shop", OK);
         ReplicaCount majority = ReplicaCount.Symbolic.QUORUM;
-        cluster.commit(new Command.SetBucket("b",
-                new BucketProperties(3, majority, majority, Quorum.Kind.STRICT, BucketProperties.Conflict.SIBLINGS)));
+        cluster.commit(
+                new Command.SetBucket(
+                        "b",
+                        new BucketProperties(
+                                3,
+                                majority,
+                                majority,
+                                Quorum.Kind.STRICT,
+                                BucketProperties.Conflict.SIBLINGS)));
 
         assertThat(usage().rows().getFirst().lowered()).isEqualTo(isMarked);
     }
@@ -88,8 +97,10 @@ class UsageMeterTest {
         assertThat(rows).hasSizeLessThanOrEqualTo(UsageMeter.MAX_ROWS + 1);
         assertThat(rows.getFirst().space()).isEqualTo(Space.OTHER);
         assertThat(rows.stream().mapToLong(Usage.Row::requests).sum()).isEqualTo(200_000);
-        assertThat(rows).filteredOn(row -> String.valueOf(row.bucket()).startsWith("busy"))
-                .hasSize(100).allMatch(row -> row.requests() == 1_000);
+        assertThat(rows)
+                .filteredOn(row -> String.valueOf(row.bucket()).startsWith("busy"))
+                .hasSize(100)
+                .allMatch(row -> row.requests() == 1_000);
     }
 
     @Test
@@ -107,6 +118,7 @@ class UsageMeterTest {
         int keyBytes = Json.bytes(report.keys().getFirst()).length + 9 * 35;
 
         // As if each count had 19 digits, and each key 9 replicas with the longest ids.
-        assertThat(rowBytes + KeySampler.MAX_REPORTED_KEYS * keyBytes).isLessThan(ReportService.MAX_BYTES);
+        assertThat(rowBytes + KeySampler.MAX_REPORTED_KEYS * keyBytes)
+                .isLessThan(ReportService.MAX_BYTES);
     }
 }

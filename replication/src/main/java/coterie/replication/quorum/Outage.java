@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Predicts which requests succeed while certain nodes are down, and perhaps others are full or
- * refilling. It is a pure function, which counts with the requests' own {@link QuorumRules} and {@link Round}.
+ * refilling. It is a pure function, which counts with the requests' own {@link QuorumRules} and
+ * {@link Round}.
  *
  * <p>A request uses its bucket's properties, and goes to a running node that owns partitions. With
  * several regions, it must succeed in each that has such a node. A partial result is a success.
@@ -86,7 +87,11 @@ public final class Outage {
     }
 
     private Outage(
-            ClusterMetadata metadata, List<NodeId> voters, boolean hasHints, Set<NodeId> down, Limits limits) {
+            ClusterMetadata metadata,
+            List<NodeId> voters,
+            boolean hasHints,
+            Set<NodeId> down,
+            Limits limits) {
         this.metadata = metadata;
         this.topology = metadata.membership().topology();
         this.voters = voters;
@@ -175,8 +180,11 @@ public final class Outage {
     public @Nullable Obstacle toUseStrongKeys(PartitionId partition) {
         int n = metadata.strong().replicaCount();
         QuorumSpec majority = new QuorumSpec(n, ReplicaCount.Symbolic.QUORUM, Quorum.Kind.STRICT);
-        return toMeet(majority, topology.writePreferenceLists(partition, n), _ -> false,
- node -> limits.full.contains(node) || limits.fetchingStrongKeys.contains(node));
+        return toMeet(
+                majority,
+                topology.writePreferenceLists(partition, n),
+                _ -> false,
+                node -> limits.full.contains(node) || limits.fetchingStrongKeys.contains(node));
     }
 
     private @Nullable Obstacle firstObstacle(
@@ -203,7 +211,12 @@ public final class Outage {
         QuorumSpec quorum = rules.forRead(ownQuorum(rules, bucket.r()));
         PreferenceList list = writeLists(partition, quorum.n(), quorum, region).getFirst();
         Predicate<NodeId> isRefilling = node -> limits.isRefilling(node, partition);
-        Obstacle obstacle = toMeet(quorum, List.of(list), _ -> true, quorum.isSloppy() ? _ -> false : isRefilling);
+        Obstacle obstacle =
+                toMeet(
+                        quorum,
+                        List.of(list),
+                        _ -> true,
+                        quorum.isSloppy() ? _ -> false : isRefilling);
         if (obstacle != null) {
             return obstacle;
         }
@@ -212,7 +225,8 @@ public final class Outage {
             return toMeet(
                     quorum.forWriteBack(),
                     writeLists(partition, quorum.n(), quorum, region),
-                    _ -> false, _ -> false);
+                    _ -> false,
+                    _ -> false);
         }
         List<NodeId> running = list.primaries().stream().filter(this::isUp).toList();
         if (running.isEmpty()) {
@@ -228,7 +242,8 @@ public final class Outage {
         return toMeet(
                 quorum,
                 writeLists(partition, quorum.primaryCount(), quorum, region),
-                node -> hasHints && topology.isActiveInAllRings(node), limits.full::contains);
+                node -> hasHints && topology.isActiveInAllRings(node),
+                limits.full::contains);
     }
 
     private QuorumRules rules(BucketProperties bucket, String region) {
@@ -254,7 +269,10 @@ public final class Outage {
     }
 
     private @Nullable Obstacle toMeet(
-            QuorumSpec quorum, List<PreferenceList> lists, Predicate<NodeId> mayBeFallback, Predicate<NodeId> isLimited) {
+            QuorumSpec quorum,
+            List<PreferenceList> lists,
+            Predicate<NodeId> mayBeFallback,
+            Predicate<NodeId> isLimited) {
         if (isMet(quorum, lists, mayBeFallback, node -> isUp(node) && !isLimited.test(node))) {
             return null;
         }
@@ -265,7 +283,10 @@ public final class Outage {
     }
 
     private static boolean isMet(
-            QuorumSpec quorum, List<PreferenceList> lists, Predicate<NodeId> mayBeFallback, Predicate<NodeId> responds) {
+            QuorumSpec quorum,
+            List<PreferenceList> lists,
+            Predicate<NodeId> mayBeFallback,
+            Predicate<NodeId> responds) {
         Round round = Round.of(lists, quorum);
         for (NodeId primary : round.primaries()) {
             round.setState(

@@ -130,7 +130,9 @@ final class StaleReplicas {
 
     /** The other replicas, or none if this node is not a replica. */
     private List<NodeId> peers(PartitionId partition) {
-        return replicas(partition).stream().filter(replica -> !replica.equals(shard.self())).toList();
+        return replicas(partition).stream()
+                .filter(replica -> !replica.equals(shard.self()))
+                .toList();
     }
 
     private List<NodeId> replicas(PartitionId partition) {
@@ -138,8 +140,7 @@ final class StaleReplicas {
             return List.of();
         }
         List<NodeId> replicas = StrongPlacement.acceptorSet(shard, partition).members();
-        return replicas.contains(shard.self())
-                ? replicas : List.of();
+        return replicas.contains(shard.self()) ? replicas : List.of();
     }
 
     void resetBackoff() {

@@ -1,11 +1,11 @@
 package coterie.replication.quorum;
 
-import coterie.storage.map.CounterFolding;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Freshness;
 import coterie.replication.api.Freshness.Result;
+import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
@@ -117,9 +117,13 @@ class FreshnessRuleTest {
         Siblings counter = Siblings.NONE;
         for (int actor = 1; actor <= 3; actor++) {
             Content entry = MapEntry.counter("hits", "", actor).toContent();
-            counter = counter.write(CausalContext.EMPTY, new Sibling(new Dot(new Actor(actor, 1), 1), 0, entry));
+            counter =
+                    counter.write(
+                            CausalContext.EMPTY,
+                            new Sibling(new Dot(new Actor(actor, 1), 1), 0, entry));
         }
-        Siblings folded = CounterFolding.fold(counter, CounterFolding.listCandidates(counter, null, NOW));
+        Siblings folded =
+                CounterFolding.fold(counter, CounterFolding.listCandidates(counter, null, NOW));
 
         assertThat(folded.values()).hasSize(1);
         assertThat(judge(counter, folded, false)).isEqualTo(Result.FRESH);

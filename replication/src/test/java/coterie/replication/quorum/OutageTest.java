@@ -1,28 +1,28 @@
 package coterie.replication.quorum;
 
-import coterie.ring.RingChange;
-import coterie.replication.membership.metadata.Command;
-import java.util.stream.Collectors;
-import java.util.Objects;
-import java.util.Set;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
+import coterie.ring.RingChange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -169,19 +169,26 @@ class OutageTest {
         Ring ring = ring(3, 1);
         NodeId second = ids(ring).get(1);
         Outage outage =
-                new Outage(ClusterMetadata.initial(ring), ids(ring), true).without(ids(ring).subList(0, 1));
+                new Outage(ClusterMetadata.initial(ring), ids(ring), true)
+                        .without(ids(ring).subList(0, 1));
         Outage full = outage.with(new Outage.Limits(Set.of(second), Map.of(), Set.of()));
         Outage refilling =
-                outage.with(new Outage.Limits(Set.of(), Map.of(second, Set.of(PARTITION)), Set.of()));
+                outage.with(
+                        new Outage.Limits(Set.of(), Map.of(second, Set.of(PARTITION)), Set.of()));
         BucketProperties strict = bucket(3, 2, Quorum.Kind.STRICT);
 
         assertThat(full.toRead(strict, PARTITION)).isNull();
-        assertThat(full.toWrite(BucketProperties.DEFAULT, PARTITION)).isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
+        assertThat(full.toWrite(BucketProperties.DEFAULT, PARTITION))
+                .isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
         assertThat(refilling.toWrite(strict, PARTITION)).isNull();
-        assertThat(refilling.toRead(strict, PARTITION)).isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
+        assertThat(refilling.toRead(strict, PARTITION))
+                .isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
         assertThat(refilling.toRead(strict, PartitionId.of(1))).isNull();
         assertThat(refilling.toRead(BucketProperties.DEFAULT, PARTITION)).isNull();
-        assertThat(refilling.without(ids(ring).subList(2, 3)).toRead(bucket(3, 1, Quorum.Kind.SLOPPY), PARTITION))
+        assertThat(
+                        refilling
+                                .without(ids(ring).subList(2, 3))
+                                .toRead(bucket(3, 1, Quorum.Kind.SLOPPY), PARTITION))
                 .isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
     }
 
@@ -190,7 +197,9 @@ class OutageTest {
         Ring ring = ring(3, 1);
         Member joiner = new Member(ScriptedCluster.id("n3"), "zone", 100, "r0");
         ClusterMetadata joining =
-                ClusterMetadata.initial(ring).apply(new Command.Begin(new RingChange.Join(joiner), null)).state();
+                ClusterMetadata.initial(ring)
+                        .apply(new Command.Begin(new RingChange.Join(joiner), null))
+                        .state();
         Ring next = Objects.requireNonNull(joining.membership().topology().extraWriteRing());
         NodeId first = ids(ring).getFirst();
         Outage outage = new Outage(joining, ids(ring), true).without(List.of(first, joiner.id()));
@@ -198,12 +207,19 @@ class OutageTest {
 
         Map<Boolean, List<PartitionId>> byLoss =
                 ring.partitioner().all().stream()
-                        .collect(Collectors.partitioningBy(partition ->
-                                next.preferenceList(partition, 3).primaries().containsAll(List.of(first, joiner.id()))));
+                        .collect(
+                                Collectors.partitioningBy(partition ->
+                                        next.preferenceList(partition, 3)
+                                                .primaries()
+                                                .containsAll(List.of(first, joiner.id()))));
 
-        assertThat(byLoss.get(true)).isNotEmpty().allMatch(partition ->
-                outage.toWrite(strict, partition) == Outage.Obstacle.TOO_FEW_PRIMARIES);
-        assertThat(byLoss.get(false)).isNotEmpty().allMatch(partition -> outage.toWrite(strict, partition) == null);
+        assertThat(byLoss.get(true))
+                .isNotEmpty()
+                .allMatch(partition ->
+                        outage.toWrite(strict, partition) == Outage.Obstacle.TOO_FEW_PRIMARIES);
+        assertThat(byLoss.get(false))
+                .isNotEmpty()
+                .allMatch(partition -> outage.toWrite(strict, partition) == null);
     }
 
     @Test

@@ -1,18 +1,12 @@
 package coterie.server.dynamodb;
 
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.Queue;
-import java.util.List;
-import coterie.dynamodb.value.ErrorType;
-import coterie.dynamodb.operation.TableUse;
-import coterie.ring.Key;
-import coterie.http.edge.Use;
-import coterie.console.UsageReport.Space;
 import coterie.console.UsageReport.Kind;
+import coterie.console.UsageReport.Space;
 import coterie.dynamodb.DynamoDb;
 import coterie.dynamodb.DynamoRequest;
 import coterie.dynamodb.DynamoResponse;
+import coterie.dynamodb.operation.TableUse;
+import coterie.dynamodb.value.ErrorType;
 import coterie.http.HttpApi;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.ApiOperation;
@@ -24,15 +18,21 @@ import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RpcApi;
+import coterie.http.edge.Use;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
+import coterie.ring.Key;
 import coterie.telemetry.Meters;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Takes a DynamoDB request through authentication, the readiness gate and admission control. */
 public final class DynamoEndpoint implements RpcApi {
@@ -171,7 +171,13 @@ public final class DynamoEndpoint implements RpcApi {
         Key key = use.key();
         return key == null
                 ? Use.of(Space.TABLE, use.table(), kind)
-                : Use.named(Space.TABLE, use.table(), kind, key, use.partitionKey(), use.writtenBytes());
+                : Use.named(
+                        Space.TABLE,
+                        use.table(),
+                        kind,
+                        key,
+                        use.partitionKey(),
+                        use.writtenBytes());
     }
 
     private static boolean isGzipped(HttpExchange exchange) {
@@ -196,7 +202,8 @@ public final class DynamoEndpoint implements RpcApi {
      * A throttling error tells the client that nothing was applied. So after execution, only the
      * response to a read may be replaced by that error.
      */
-    private void execute(HttpExchange exchange, DynamoRequest request, BodyReader reader, Queue<Use> uses) {
+    private void execute(
+            HttpExchange exchange, DynamoRequest request, BodyReader reader, Queue<Use> uses) {
         exchange.requireResponseCapacity();
         boolean isRead = exchange.telemetry().operation() == ApiOperation.DYNAMODB_READ;
         database.accept(

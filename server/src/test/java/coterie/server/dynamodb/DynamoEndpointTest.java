@@ -1,16 +1,16 @@
 package coterie.server.dynamodb;
 
-import coterie.dynamodb.value.ErrorType;
-import coterie.dynamodb.value.DynamoException;
-import coterie.console.UsageReport;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import coterie.console.UsageReport;
 import coterie.dynamodb.DynamoRequest;
 import coterie.dynamodb.DynamoResponse;
+import coterie.dynamodb.value.DynamoException;
+import coterie.dynamodb.value.ErrorType;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.http.RawClient.Response;
@@ -133,16 +133,35 @@ class DynamoEndpointTest {
 
     @Test
     void requestThatIsThrottledBeforeItsTableIsKnownCountsUnderItsCaller() {
-        database = listener -> listener.accept(DynamoResponse.of(new DynamoException(ErrorType.ACCESS_DENIED, "no")));
+        database =
+                listener ->
+                        listener.accept(
+                                DynamoResponse.of(
+                                        new DynamoException(ErrorType.ACCESS_DENIED, "no")));
         assertError(call("GetItem", HOST), 400, "AccessDenied");
-        database = listener -> listener.accept(DynamoResponse.of(new DynamoException(ErrorType.THROTTLING, "later")));
+        database =
+                listener ->
+                        listener.accept(
+                                DynamoResponse.of(
+                                        new DynamoException(ErrorType.THROTTLING, "later")));
         assertError(call("PutItem", HOST), 400, "Throttling");
 
-        Await.until("it is counted", () -> api.edge().usage().report().rows().stream().anyMatch(row -> row.failures() == 1));
+        Await.until(
+                "it is counted",
+                () ->
+                        api.edge().usage().report().rows().stream()
+                                .anyMatch(row -> row.failures() == 1));
         assertThat(api.edge().usage().report().rows())
                 .extracting(UsageReport.Row::label)
                 .containsExactly(
-                        new UsageReport.Label(UsageReport.Space.TABLE, "", "anonymous", UsageReport.Kind.WRITE, "", 0, 0));
+                        new UsageReport.Label(
+                                UsageReport.Space.TABLE,
+                                "",
+                                "anonymous",
+                                UsageReport.Kind.WRITE,
+                                "",
+                                0,
+                                0));
     }
 
     @Test

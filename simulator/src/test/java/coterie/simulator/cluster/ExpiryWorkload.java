@@ -1,6 +1,5 @@
 package coterie.simulator.cluster;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.replication.Node;
@@ -32,6 +31,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Clients of expiring ordinary keys, strong keys and transactions in a simulation with random
@@ -112,7 +112,7 @@ final class ExpiryWorkload {
         return process == null
                 || !process.isServing()
                 || lastRestored.isRecovering()
- || cluster.topology().extraWriteRing() != null
+                || cluster.topology().extraWriteRing() != null
                 || process.node().strongKeys().strongStatus().learningPartitions() > 0;
     }
 

@@ -226,8 +226,9 @@ final class PlainLosses {
     /** A snapshot can bring back the marker of an old damage, while it loses the later writes. */
     private Stream<Damage> revivedDamages(PartitionId partition) {
         return damages.stream()
-                .filter(damage -> damage.ranges.contains(partition)
-                        && cluster.machine(damage.node).restoredAtNanos() >= safeAtNanos);
+                .filter(damage ->
+                        damage.ranges.contains(partition)
+                                && cluster.machine(damage.node).restoredAtNanos() >= safeAtNanos);
     }
 
     private static Stream<List<NodeId>> replicaSets(
@@ -259,7 +260,8 @@ final class PlainLosses {
 
     private boolean mayHaveMissedAcceptance(ClusterMetadata known) {
         return acceptsUntilNanos > 0
-                && known.membership().epoch().value() < timeline.metadata().losses().epochs().last();
+                && known.membership().epoch().value()
+                        < timeline.metadata().losses().epochs().last();
     }
 
     boolean isReported(Key key) {

@@ -292,10 +292,11 @@ final class PlainOracle {
 
     /** A delayed message is a surviving older copy. If it is a delete, the key is absent again. */
     private boolean mayHaveDelayedDelete(Key key) {
-        return losses.hasReceivedTombstoneSinceLastHit(key) && writes(key).stream()
-                .anyMatch(write ->
-                        write.is(PlainWrite.Kind.DELETE)
-                                && losses.wasHitDuringDelivery(key, write));
+        return losses.hasReceivedTombstoneSinceLastHit(key)
+                && writes(key).stream()
+                        .anyMatch(write ->
+                                write.is(PlainWrite.Kind.DELETE)
+                                        && losses.wasHitDuringDelivery(key, write));
     }
 
     private boolean mustExist(Key key, Predicate<PlainWrite> seen) {
@@ -398,13 +399,10 @@ final class PlainOracle {
             // A node cannot know that no bucket with the default properties had keys there.
             requireTrueLoss(
                     Stream.of(PlainDraw.BUCKET, PlainDraw.BYSTANDER, "unconfigured")
-                            .anyMatch(
-                                    bucket -> losses.mayBeLost(bucket, partition)),
+                            .anyMatch(bucket -> losses.mayBeLost(bucket, partition)),
                     null,
                     "partition %s on %s is reported as lost"
-                            .formatted(
-                                    partition,
-                                    cluster.ring().replicas(partition).nodes()));
+                            .formatted(partition, cluster.ring().replicas(partition).nodes()));
         }
     }
 

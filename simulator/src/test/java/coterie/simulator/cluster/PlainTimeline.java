@@ -1,7 +1,5 @@
 package coterie.simulator.cluster;
 
-import coterie.storage.Merge;
-import coterie.storage.CommitStep;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.transport.message.ConsensusMessage;
@@ -11,6 +9,8 @@ import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
+import coterie.storage.CommitStep;
+import coterie.storage.Merge;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -203,7 +203,8 @@ class JavaClientTest {
     @Tag("ci")
     void theFirstProgramOfTheGuideRunsAsJava17() throws Exception {
         String guide =
-                Files.readString(Path.of(System.getProperty("coterie.root"), "docs/java-client.md"));
+                Files.readString(
+                        Path.of(System.getProperty("coterie.root"), "docs/java-client.md"));
         String example =
                 guide.replaceFirst("(?s).*?```java\n(.*?)```.*", "$1")
                         .replaceAll("http://127.0.0.1:810\\d", cluster.url(0));

@@ -303,10 +303,14 @@ class ConsoleTest extends ConsoleFixture {
                                         .matches(
                                                 ".* n2 [1-9][\\d.,]* 0 [\\d.]+ [\\d.]+ 0 0 [\\d.]+ .*"));
         String hostile = "kv/carts/%3Cimg%20src=x%3E";
-        cluster.api(0).request("PUT", "/v1/kv/carts/hasty", Map.of("Coterie-W", "1"), new byte[1]).requireSuccess();
+        cluster.api(0)
+                .request("PUT", "/v1/kv/carts/hasty", Map.of("Coterie-W", "1"), new byte[1])
+                .requireSuccess();
         PartitionableCluster.await(
                 "the key is shown as text",
-                () -> get(hostile).startsWith("404") && browser.text().contains("carts <img src=x>"));
+                () ->
+                        get(hostile).startsWith("404")
+                                && browser.text().contains("carts <img src=x>"));
         browser.awaitText("carts anonymous write 1 of 3, sloppy \\*");
         browser.assertAccessible("load");
     }
