@@ -185,7 +185,8 @@ final class UsageText {
         return usage.rows().stream()
                 .filter(row -> row.lowered() && (bucket == null || bucket.equals(row.bucket())))
                 .map(row ->
-                        "%s has written to '%s' with a weaker quorum than the bucket's (%s; total: %s), so reads can miss these writes whatever you set; see top --buckets"
+                        ("%s has written to '%s' with a weaker quorum than the bucket's (%s; total: %s),"
+                                        + " so reads can miss these writes whatever you set; see top --buckets")
                                 .formatted(
                                         row.caller() == null
                                                 ? "another caller"

@@ -131,8 +131,10 @@ class BurstTest {
                     assertThat(row.failures())
                             .isEqualTo(2 * (CLIENTS - LoadShedder.MAX_STARTS_PER_ITERATION));
                 });
-        assertThat(report.keys().stream().mapToInt(UsageReport.SampledKey::samples).sum())
-                .isGreaterThan(2 * LoadShedder.MAX_STARTS_PER_ITERATION);
+        double seconds = Math.max(1, (report.uptimeMillis() + 1) / 1e3);
+        assertThat(Math.round(report.operationsPerSecond() * seconds))
+                .as("the operations for which the sampled keys stand")
+                .isGreaterThanOrEqualTo(2 * CLIENTS);
     }
 
     @Test

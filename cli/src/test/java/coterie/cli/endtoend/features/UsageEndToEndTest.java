@@ -67,8 +67,10 @@ class UsageEndToEndTest {
                                         0,
                                         "root",
                                         "CreateTable",
-                                        "{'TableName':'orders','BillingMode':'PAY_PER_REQUEST','KeySchema':[{'AttributeName':'id','KeyType':'HASH'}],"
-                                                + "'AttributeDefinitions':[{'AttributeName':'id','AttributeType':'S'}]}")
+                                        "{'TableName':'orders','BillingMode':'PAY_PER_REQUEST',"
+                                                + "'KeySchema':[{'AttributeName':'id','KeyType':'HASH'}],"
+                                                + "'AttributeDefinitions':"
+                                                + "[{'AttributeName':'id','AttributeType':'S'}]}")
                                 .body()
                                 .matches(".*(TableDescription|ResourceInUse).*"));
         for (int i = 0; i < NODES; i++) {
@@ -102,8 +104,9 @@ class UsageEndToEndTest {
                         "job",
                         "POST",
                         "/v1/batch",
-                        "{'op':'put','bucket':'carts','key':'tmp%s','text':'abc'}\n{'op':'get','bucket':'secret','key':'k'}"
-                                .formatted(round),
+                        "{'op':'put','bucket':'carts','key':'tmp%s','text':'abc'}\n"
+                                        .formatted(round)
+                                + "{'op':'get','bucket':'secret','key':'k'}",
                         "Content-Type",
                         "application/x-ndjson"));
         expect(200, send(node, "job", "DELETE", "/v1/kv/carts?prefix=tmp" + round, ""));
@@ -145,7 +148,8 @@ class UsageEndToEndTest {
                         node,
                         "shop",
                         "Query",
-                        "{'TableName':'orders','KeyConditionExpression':'id = :id','ExpressionAttributeValues':{':id':{'S':'big one'}}}"));
+                        "{'TableName':'orders','KeyConditionExpression':'id = :id',"
+                                + "'ExpressionAttributeValues':{':id':{'S':'big one'}}}"));
         expect(
                 400,
                 dynamo(node, "job", "GetItem", "{'TableName':'orders','Key':{'id':{'S':'a'}}}"));
