@@ -36,6 +36,8 @@ public record Usage(
     public record Node(String id, long startedMillis, long uptimeMillis) {}
 
     /**
+     * The operations that have the same bucket, caller, kind and quorum.
+     *
      * @param bucket null for locks, evicted rows, and requests that were shed before their table
      *     was known
      * @param caller null for evicted rows, and for other callers unless the caller is an admin
@@ -71,6 +73,8 @@ public record Usage(
             String node, long serial, long requests, long failures, long bytes, long micros) {}
 
     /**
+     * The sum of the members' estimates for one key.
+     *
      * @param sharePercent of all operations that have a key
      */
     public record HotKey(
@@ -85,6 +89,8 @@ public record Usage(
             List<String> replicas) {}
 
     /**
+     * Merges the members' reports.
+     *
      * @param reports null for a member that has sent none
      */
     public static Usage of(

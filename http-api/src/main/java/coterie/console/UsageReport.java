@@ -82,6 +82,8 @@ public record UsageReport(
             long micros) {}
 
     /**
+     * The estimate for one key.
+     *
      * @param key a key, collection, partition key or lock, with unprintable bytes percent-encoded
      * @param meanBytes the mean of the samples that have carried a value, or 0
      * @param siblings the most that a sample has found or left, or 0 if that is unknown

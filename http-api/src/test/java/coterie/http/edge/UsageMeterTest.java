@@ -107,7 +107,7 @@ class UsageMeterTest {
     void largestReportFitsInAMessage() {
         Key key = Key.of("~1@", new byte[1]);
         for (int i = 0; i < 2 * UsageMeter.MAX_ROWS; i++) {
-            String table = "%0255d".formatted(i);
+            String table = "t".repeat(250) + (10_000 + i);
             meter.record(
                     Use.named(Space.TABLE, table, Kind.WRITE, key, () -> "\0".repeat(2_048), 1),
                     "c".repeat(Key.MAX_BUCKET_LENGTH),
