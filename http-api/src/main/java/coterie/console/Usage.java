@@ -183,7 +183,10 @@ public record Usage(
         int n = Math.min(bucket.n(), metadata.membership().ring().nonStandbyCount());
         return label.n() < n
                 || label.required() < bucket.w().cappedAt(n).resolve(n)
-                || (label.quorum().equals("sloppy") && bucket.kind() != Quorum.Kind.SLOPPY);
+                || (label.quorum().equals("sloppy") && bucket.kind() != Quorum.Kind.SLOPPY)
+                || (label.quorum().equals("local")
+                        && bucket.kind() == Quorum.Kind.STRICT
+                        && metadata.membership().ring().hasSeveralRegions());
     }
 
     private static Row row(Label label, boolean isLowered, List<Count> counts) {

@@ -2,7 +2,7 @@
 /** @import {LoadCounters, Load, ClusterUsage, View} from "./types.js" */
 import { fetchJson } from "./api.js";
 import { card, h, latestOnlyLoader, note, show, svg, table } from "./dom.js";
-import { bucketsCard, hotKeysCard } from "./usage.js";
+import { bucketsCard, hotKeysCard, repeatsAReport } from "./usage.js";
 import { memberColour, formatDuration, memberLabel, formatNumber } from "./words.js";
 
 const HISTORY_MILLIS = 300_000;
@@ -145,6 +145,7 @@ export function loadView() {
       usageLoader(
         () => fetchJson("v1/cluster/usage"),
         (/** @type {ClusterUsage} */ usage) => {
+          if (repeatsAReport(earlierUsage, usage)) return;
           show(usagePanel, bucketsCard(earlierUsage, usage), hotKeysCard(usage));
           earlierUsage = usage;
         },

@@ -42,6 +42,15 @@ function ratesBetween(earlier, current) {
     }, 0);
 }
 
+/**
+ * A busy node reuses its report for up to five seconds, which would look like no load.
+ * @param {?ClusterUsage} earlier @param {ClusterUsage} usage
+ */
+export const repeatsAReport = (earlier, usage) =>
+  usage.nodes.some((now) =>
+    earlier?.nodes.some((then) => then.id === now.id && then.uptimeMillis === now.uptimeMillis),
+  );
+
 /** @param {?ClusterUsage} earlier @param {ClusterUsage} usage */
 export function bucketsCard(earlier, usage) {
   const rate = ratesBetween(earlier, usage);

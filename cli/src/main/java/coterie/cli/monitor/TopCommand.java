@@ -41,6 +41,7 @@ import picocli.CommandLine.Spec;
 public final class TopCommand implements Subcommand {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration REFETCH_INTERVAL = Duration.ofMillis(250);
     private static final String OPERATIONS = "coterie_operation_duration_seconds_count";
     private static final String READS = "\"(strong-)?(get|list|snapshot|lock-get|dynamodb-read)\"";
     private static final String WRITES =
@@ -106,6 +107,10 @@ public final class TopCommand implements Subcommand {
         for (long update = 0; update < count; update++) {
             Thread.sleep(interval);
             Usage current = UsageText.fetch(api);
+            while (showsBuckets && UsageText.repeatsAReport(previous, current)) {
+                Thread.sleep(REFETCH_INTERVAL);
+                current = UsageText.fetch(api);
+            }
             List<String> lines = new ArrayList<>();
             if (showsBuckets) {
                 lines.addAll(UsageText.buckets(previous, current, maxRows));

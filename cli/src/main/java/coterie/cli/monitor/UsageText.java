@@ -34,6 +34,11 @@ final class UsageText {
                 api.get("/v1/cluster/usage").requireSuccess().body(), Usage.class);
     }
 
+    /** A busy node reuses its report for up to five seconds, which would look like no load. */
+    static boolean repeatsAReport(Usage earlier, Usage current) {
+        return current.nodes().stream().anyMatch(earlier.nodes()::contains);
+    }
+
     /** The busiest rows, and all with a lowered quorum. */
     static List<String> buckets(Usage earlier, Usage current, int maxRows) {
         if (current.rows().isEmpty()) {

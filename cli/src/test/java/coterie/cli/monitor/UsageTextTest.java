@@ -31,6 +31,22 @@ class UsageTextTest {
         return new Usage(nodes, List.of(), List.of(rows), List.of());
     }
 
+    @Test
+    void reportsAreComparedOnlyOnceEveryNodeHasSentANewOne() {
+        Usage earlier = usage(List.of(new Usage.Node("n1", 1, 10), new Usage.Node("n2", 1, 10)));
+
+        assertThat(
+                        UsageText.repeatsAReport(
+                                earlier,
+                                usage(
+                                        List.of(
+                                                new Usage.Node("n1", 1, 20),
+                                                new Usage.Node("n2", 1, 10)))))
+                .isTrue();
+        assertThat(UsageText.repeatsAReport(earlier, usage(List.of(new Usage.Node("n1", 1, 20)))))
+                .isFalse();
+    }
+
     /** n1 runs on, n2 restarts, n3 dies, n4 appears, and n5 evicts its row and creates it again. */
     @Test
     void ratesUseOnlyCountsThatContinue() {

@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.rollback.ProcessRun;
 import coterie.replication.membership.metadata.DirectoryId;
+import coterie.replication.rollback.ProcessRun;
 import coterie.replication.rollback.RunHistory;
 import coterie.replication.strong.RegisterDigests;
 import coterie.replication.strong.StrongShard;
@@ -479,7 +479,9 @@ final class Machine {
         List<ProcessRun> runs = predecessor.storedRunHistory().localRuns();
         return !runs.isEmpty()
                 && cluster.machines().stream()
-                        .anyMatch(peer -> peer.storedRunHistory().latestRunOf(id).id() == runs.getLast().id());
+                        .anyMatch(peer ->
+                                peer.storedRunHistory().latestRunOf(id).id()
+                                        == runs.getLast().id());
     }
 
     long fileIdentity() {
