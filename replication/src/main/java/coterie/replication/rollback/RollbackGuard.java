@@ -274,12 +274,29 @@ public final class RollbackGuard implements RollbackWitnesses {
     private void sendWitnessRequest(NodeId member) {
         if (!respondedMembers.contains(member)) {
             environment.send(member, new WitnessRequest(epoch.get(), 0, 0, 0, 0));
-        } else if (isRunSaved && stage != Stage.RECORDING_LOSS && !isRefused) {
+        } else if (mayAnnounceRun()) {
             environment.send(
                     member,
                     new WitnessRequest(
                             epoch.get(), runId, savedCheckpoint, port.position(), runOrder));
         }
+    }
+
+    private boolean mayAnnounceRun() {
+        return isRunSaved && stage != Stage.RECORDING_LOSS && !isRefused && !mayHaveSuccessor();
+    }
+
+    /**
+     * One member may know of a successor, and another not. If that one stored this run, the
+     * successor would count as rolled back, and lose its vote.
+     */
+    private boolean mayHaveSuccessor() {
+        return !isCheckComplete && returnCheck.applies() && isUnrecorded();
+    }
+
+    private boolean isUnrecorded() {
+        long registered = port.registeredDirectory();
+        return registered != 0 && registered != directoryId;
     }
 
     /** Checks a member's record of this node against the data directory. */
@@ -313,8 +330,7 @@ public final class RollbackGuard implements RollbackWitnesses {
 
     /** The evidence stays intact for the next start, because no loss is recorded any more. */
     private void refuseIfNeeded() {
-        long registered = port.registeredDirectory();
-        Refusal refusal = returnCheck.refusal(registered != 0 && registered != directoryId);
+        Refusal refusal = returnCheck.refusal(isUnrecorded());
         if (refusal != null && !isRefused) {
             isRefused = true;
             isQuarantined = true;
@@ -357,14 +373,18 @@ public final class RollbackGuard implements RollbackWitnesses {
         if (waitedNanos >= DISCONNECTED_TIMEOUT_NANOS) {
             pendingMembers.removeAll(disconnectedMembers);
         }
+        boolean wasWithheld = mayHaveSuccessor();
         isCheckComplete |=
                 stage != Stage.RECORDING_LOSS
                         && stage != Stage.COPIED
                         && (pendingMembers.isEmpty() || waitedNanos >= TIMEOUT_NANOS);
+        if (wasWithheld && isCheckComplete) {
+            respondedMembers.forEach(this::sendWitnessRequest);
+        }
         isVerifiedByPeer =
                 stage != Stage.RECORDING_LOSS && (!respondedMembers.isEmpty() || others.isEmpty());
         witnesses =
-                isRunSaved && stage != Stage.RECORDING_LOSS
+                mayAnnounceRun()
                         ? others.stream()
                                 .filter(member ->
                                         membersTrackingPositions.contains(member)

@@ -18,8 +18,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the messages that a {@link RollbackGuard} exchanges with its only peer, before and after
- * its saves complete.
+ * Tests the messages that a {@link RollbackGuard} exchanges with its peers, before and after its
+ * saves complete.
  */
 class RollbackGuardTest {
 
@@ -31,12 +31,14 @@ class RollbackGuardTest {
     private final List<Runnable> pendingDataLossCallbacks = new ArrayList<>();
     private final VirtualTime time = new VirtualTime();
     private byte[] disk = {};
+    private List<NodeId> otherMembers = List.of(PEER);
+    private long registeredDirectory;
 
     private final class FakePort implements RollbackPort {
 
         @Override
         public List<NodeId> otherMembers() {
-            return List.of(PEER);
+            return otherMembers;
         }
 
         @Override
@@ -51,7 +53,7 @@ class RollbackGuardTest {
 
         @Override
         public long registeredDirectory() {
-            return 0;
+            return registeredDirectory;
         }
 
         @Override
@@ -146,6 +148,29 @@ class RollbackGuardTest {
         }
 
         assertThat(saves).as("in the last ten seconds").isBetween(9, 11);
+    }
+
+    @Test
+    void unrecordedDirectoryAnnouncesItsRunOnlyIfNoMemberKnowsASuccessor()
+            throws MalformedException {
+        NodeId other = new NodeId("n3");
+        otherMembers = List.of(PEER, other);
+        registeredDirectory = 42;
+        RollbackGuard guard =
+                startGuard(
+                        RunHistory.NONE.withLocalRun(new ProcessRun(5, 2, 0, 0)).withCurrentAt(1));
+        completeSaves();
+
+        guard.onMessage(PEER, witnessReply(0, 0));
+
+        assertThat(sentMessages).isEmpty();
+        assertThat(guard.connectedWitnesses()).isEmpty();
+
+        guard.onMessage(other, witnessReply(5, 2));
+
+        assertThat(sentMessages)
+                .containsExactly(storeRequest(LOCAL_RUN_ID, 0), storeRequest(LOCAL_RUN_ID, 0));
+        assertThat(guard.connectedWitnesses()).containsExactly(PEER, other);
     }
 
     @Test

@@ -1,7 +1,6 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.membership.metadata.DirectoryId;
-import coterie.replication.rollback.ProcessRun;
 import coterie.replication.rollback.RunHistory;
 import coterie.replication.strong.RegisterDigests;
 import coterie.replication.strong.StrongShard;
@@ -53,7 +52,6 @@ final class Machine {
     private StateDisk removalDisk = new StateDisk(new byte[0]);
     private @Nullable SimulatedProcess process;
     private @Nullable Machine predecessor;
-    private boolean hasReturned;
     private boolean retired;
     private boolean declaredDead;
     private long clockSkewMillis;
@@ -395,8 +393,7 @@ final class Machine {
     void startPredecessor() {
         crash();
         cluster.metadataChecker().resetProgress(id);
-        Objects.requireNonNull(predecessor).hasReturned = true;
-        predecessor.reactivate();
+        Objects.requireNonNull(predecessor).reactivate();
     }
 
     /** The process that peers reach at this machine's address. */
@@ -462,26 +459,9 @@ final class Machine {
     boolean canAppearRolledBack() {
         return restoredAtNanos >= 0
                 || (predecessor != null && predecessor.process != null)
-                || hasPredecessorBeenWitnessed()
                 || storedRunHistory().minCheckedOrder() == minCheckedOrderAtWipe
                 || (startedWithClockBehindWipedRun
                         && storedRunHistory().minCheckedOrder() <= maxWipedRunOrder);
-    }
-
-    /**
-     * Whether a member has let the predecessor run after the takeover. That run may have
-     * acknowledged writes, which this directory then really lacks.
-     */
-    private boolean hasPredecessorBeenWitnessed() {
-        if (predecessor == null || !predecessor.hasReturned) {
-            return false;
-        }
-        List<ProcessRun> runs = predecessor.storedRunHistory().localRuns();
-        return !runs.isEmpty()
-                && cluster.machines().stream()
-                        .anyMatch(peer ->
-                                peer.storedRunHistory().latestRunOf(id).id()
-                                        == runs.getLast().id());
     }
 
     long fileIdentity() {
