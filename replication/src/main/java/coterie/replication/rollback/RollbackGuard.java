@@ -446,7 +446,14 @@ public final class RollbackGuard implements RollbackWitnesses {
         if (isConfirmed()) {
             currentAtSavedNanos = environment.nanos();
             long currentAtMillis = port.currentAtMillis();
-            history = currentAtMillis > 0 ? history.withCurrentAt(currentAtMillis) : history;
+            if (currentAtMillis > 0) {
+                history = history.withCurrentAt(currentAtMillis);
+            } else if (history.currentAtMillis() == 0) {
+                // A joining node has records too, but none from before its first start.
+                long firstRunOrder = history.localRuns().getFirst().runOrder();
+                long bornMillis = Math.min(firstRunOrder, environment.wallMillis());
+                history = history.withCurrentAt(Math.max(1, bornMillis));
+            }
         }
         return switch (stage) {
             case COPIED, RECORDING_LOSS -> history;

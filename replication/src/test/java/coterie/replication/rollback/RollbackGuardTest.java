@@ -33,6 +33,7 @@ class RollbackGuardTest {
     private byte[] disk = {};
     private List<NodeId> otherMembers = List.of(PEER);
     private long registeredDirectory;
+    private boolean isRingChanging;
 
     private final class FakePort implements RollbackPort {
 
@@ -58,7 +59,7 @@ class RollbackGuardTest {
 
         @Override
         public long currentAtMillis() {
-            return time.wallMillis();
+            return isRingChanging ? 0 : time.wallMillis();
         }
 
         @Override
@@ -171,6 +172,17 @@ class RollbackGuardTest {
         assertThat(sentMessages)
                 .containsExactly(storeRequest(LOCAL_RUN_ID, 0), storeRequest(LOCAL_RUN_ID, 0));
         assertThat(guard.connectedWitnesses()).containsExactly(PEER, other);
+    }
+
+    @Test
+    void copyOfAJoiningNodeDoesNotPassForANewDirectory() throws MalformedException {
+        isRingChanging = true;
+        RollbackGuard guard = startGuard(RunHistory.NONE);
+        time.advanceMillis(100);
+
+        guard.onMessage(PEER, witnessReply(0, 0));
+
+        assertThat(completeSaves().currentAtMillis()).isEqualTo(VirtualTime.START_WALL_MILLIS);
     }
 
     @Test
