@@ -61,6 +61,8 @@ public final class LeakCheck {
                     "coterie.storage.merkle.MerkleTree.levels",
                     // 512 samples, of which two arrive each second.
                     "coterie.advice.WriteSampler.sampledWrites",
+                    // 64 samples for each second of the last minute.
+                    "coterie.http.edge.KeySampler.seconds",
                     // The replies to the forwarded writes of the last minute.
                     "coterie.replication.shard.ForwardedRequests.recent",
                     // The ballots of recently used strong keys, up to 16 MiB.

@@ -91,6 +91,14 @@ class KeySamplerTest {
     }
 
     @Test
+    void numberOfSamplesIsBounded() {
+        run(3 * KeySampler.SECONDS, 1_000, _ -> read("only"));
+
+        assertThat(sampler.estimate(cluster).heaviest().getFirst().samples())
+                .isEqualTo((KeySampler.SECONDS - 1) * KeySampler.SAMPLES_PER_SECOND);
+    }
+
+    @Test
     void namesAreShortAndCannotControlATerminal() {
         sampler.record(read("\u001b[2J\n\u009b\u202e100% thé"), 0, 0);
         sampler.record(
