@@ -89,4 +89,9 @@ public interface ReplicatedLog {
      * Voters#UNKNOWN_INCARNATION}.
      */
     long incarnationOf(NodeId member);
+
+    /**
+     * Discards the incarnation that the member has reported, since it may return with another disk.
+     */
+    void onDisconnected(NodeId member);
 }

@@ -89,6 +89,7 @@ record PeerMessageRouter(
         shards.first().post(() -> reachability.onDisconnected(peer));
         shards.first().post(() -> health.onDisconnected(peer));
         shards.postToComponent(rollbackGuard, component -> component.onDisconnected(peer));
+        control.postToLog(component -> component.onDisconnected(peer));
     }
 
     /** Does nothing, because {@code RemovalGuard} handles it. */

@@ -221,7 +221,8 @@ public final class Learner {
             return;
         }
         catchUpPeer = wasRequested ? null : catchUpPeer;
-        if (message.leader() != null) {
+        // A former leader that repeated such a report would keep it alive.
+        if (message.leader() != null && !message.leader().equals(self)) {
             boolean isVoter = log.voters().contains(peer);
             electionTimer.onLeaderReported(message.leader(), peer, isVoter, effects.nowNanos());
         }

@@ -149,6 +149,10 @@ public final class LogNode implements ReplicatedLog {
             mayHaveLostVotes = false;
             incarnation = DurableState.newIncarnation(random);
             restart(snapshot(), effects);
+            // The leader must not make the previous incarnation a voter.
+            effects.send(
+                    voters().without(self).nodes(),
+                    new CatchUp(generation(), nextSlot(), incarnation));
         }
         return effects.build();
     }
@@ -263,5 +267,10 @@ public final class LogNode implements ReplicatedLog {
     @Override
     public long incarnationOf(NodeId member) {
         return participant.incarnationOf(member);
+    }
+
+    @Override
+    public void onDisconnected(NodeId member) {
+        participant.discardIncarnation(member);
     }
 }

@@ -124,6 +124,10 @@ final class Participant {
                 : incarnations.getOrDefault(member, log.voters().incarnationOf(member));
     }
 
+    void discardIncarnation(NodeId member) {
+        incarnations.remove(member);
+    }
+
     void tick(EffectsBuilder effects) {
         proposals.tick(effects);
         enrolment.tick(effects);

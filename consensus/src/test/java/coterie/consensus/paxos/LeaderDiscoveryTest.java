@@ -78,6 +78,30 @@ class LeaderDiscoveryTest {
         assertThat(member.node.leader(member.nowNanos)).isEqualTo(SingleNodeFixture.N2);
     }
 
+    @Test
+    void formerLeaderDoesNotBelieveThatItStillLeads() {
+        SingleNodeFixture restarted = new SingleNodeFixture(SingleNodeFixture.admittedVoterState());
+
+        restarted.receive(SingleNodeFixture.N2, leaderReport(SingleNodeFixture.N1));
+
+        assertThat(restarted.node.leader(restarted.nowNanos)).isNull();
+    }
+
+    @Test
+    void rolledBackMemberTellsTheVotersItsNewIncarnation() {
+        SingleNodeFixture member =
+                nodeWithVoters(
+                        Voters.EMPTY.with(
+                                SingleNodeFixture.N2, SingleNodeFixture.PEER_INCARNATION));
+
+        member.execute(member.node.onRollbackDetected(member.nowNanos));
+
+        assertThat(member.sentTo(SingleNodeFixture.N2))
+                .containsExactly(
+                        new MemberMessage.CatchUp(
+                                GENERATION, SLOT, member.node.incarnationOf(SingleNodeFixture.N1)));
+    }
+
     private static SingleNodeFixture nodeWithVoters(Voters voters) {
         return new SingleNodeFixture(
                 DurableState.fresh(

@@ -291,6 +291,10 @@ public final class MetadataLog {
         }
     }
 
+    public void onDisconnected(NodeId peer) {
+        log.onDisconnected(peer);
+    }
+
     /** Requests missing entries from a peer, unless such a request is already pending. */
     public void catchUp(NodeId peer) {
         if (hasCapacity()) {
