@@ -557,6 +557,12 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         return rollbackGuard == null || rollbackGuard.mayTakeOver();
     }
 
+    /** The wall time of this start, and below the order of every later run of this member. */
+    long startedMillis() {
+        long nowMillis = shards.first().context().environment().wallMillis();
+        return rollbackGuard == null ? nowMillis : Math.min(nowMillis, rollbackGuard.runOrder());
+    }
+
     /** The listener learns, on the first shard, that the data directory must not serve. */
     public void setRefusalListener(Consumer<Refusal> listener) {
         refusalListener = listener;

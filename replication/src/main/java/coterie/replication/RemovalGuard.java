@@ -147,7 +147,9 @@ public final class RemovalGuard implements PeerListener {
             // The log may still be applying a command.
             firstShard
                     .mailbox()
-                    .post(() -> proposals.proposeDirectory(directory, node::mayTakeOver));
+                    .post(() ->
+                            proposals.proposeDirectory(
+                                    directory, node.startedMillis(), node::mayTakeOver));
         }
     }
 

@@ -4,6 +4,7 @@ import coterie.replication.api.Health;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.RingPort;
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.replication.repair.hint.HintAges;
 import coterie.replication.rollback.Refusal;
 import coterie.replication.rollback.RollbackPort;
@@ -95,8 +96,8 @@ final class ShardGroup implements RingPort, RollbackPort {
     }
 
     @Override
-    public long registeredDirectory() {
-        return node.metadata().directories().currentOf(node.self());
+    public @Nullable Registration registeredDirectory() {
+        return node.metadata().directories().byMember().get(node.self());
     }
 
     @Override

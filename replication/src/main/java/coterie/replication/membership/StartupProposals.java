@@ -66,14 +66,15 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
      *
      * @param mayTakeOver whether the directory may displace a registered one yet
      */
-    public void proposeDirectory(DirectoryId directory, BooleanSupplier mayTakeOver) {
+    public void proposeDirectory(
+            DirectoryId directory, long startedMillis, BooleanSupplier mayTakeOver) {
         propose(
                 state ->
                         new Command.SetDirectory(
                                 self,
                                 directory.value(),
                                 state.directories().currentOf(self),
-                                environment.wallMillis()),
+                                startedMillis),
                 state ->
                         state.directories().currentOf(self) == directory.value()
                                 || state.directories().isReplaced(self, directory)

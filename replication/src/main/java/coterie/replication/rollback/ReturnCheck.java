@@ -1,5 +1,6 @@
 package coterie.replication.rollback;
 
+import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 
@@ -59,13 +60,17 @@ final class ReturnCheck {
     /**
      * Returns null if the directory may serve, as far as the replies show.
      *
-     * @param isAnotherRegistered whether the metadata names another directory as this member's
+     * @param other the directory that the metadata names as this member's, if that is another one
      */
-    @Nullable Refusal refusal(boolean isAnotherRegistered) {
+    @Nullable Refusal refusal(@Nullable Registration other) {
         if (isFromThePast && outdated != null) {
             return outdated;
         }
-        return hasYoungerDirectory && isAnotherRegistered && !isReadmitted
+        if (other == null || isReadmitted || !applies()) {
+            return null;
+        }
+        // A directory can be registered before any member has stored its run.
+        return hasYoungerDirectory || history.beganBefore(other.sinceMillis())
                 ? new Refusal.Replaced()
                 : null;
     }

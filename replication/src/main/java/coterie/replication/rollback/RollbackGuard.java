@@ -1,5 +1,6 @@
 package coterie.replication.rollback;
 
+import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.RollbackWitnesses;
@@ -190,6 +191,11 @@ public final class RollbackGuard implements RollbackWitnesses {
         return !returnCheck.applies() || isConfirmed();
     }
 
+    /** See {@link ProcessRun#runOrder}. */
+    public long runOrder() {
+        return runOrder;
+    }
+
     private boolean isConfirmed() {
         return isCheckComplete && isVerifiedByPeer && !isRefused;
     }
@@ -291,12 +297,12 @@ public final class RollbackGuard implements RollbackWitnesses {
      * successor would count as rolled back, and lose its vote.
      */
     private boolean mayHaveSuccessor() {
-        return !isCheckComplete && returnCheck.applies() && isUnrecorded();
+        return !isCheckComplete && returnCheck.applies() && otherRegisteredDirectory() != null;
     }
 
-    private boolean isUnrecorded() {
-        long registered = port.registeredDirectory();
-        return registered != 0 && registered != directoryId;
+    private @Nullable Registration otherRegisteredDirectory() {
+        Registration registered = port.registeredDirectory();
+        return registered == null || registered.current() == directoryId ? null : registered;
     }
 
     /** Checks a member's record of this node against the data directory. */
@@ -330,7 +336,7 @@ public final class RollbackGuard implements RollbackWitnesses {
 
     /** The evidence stays intact for the next start, because no loss is recorded any more. */
     private void refuseIfNeeded() {
-        Refusal refusal = returnCheck.refusal(isUnrecorded());
+        Refusal refusal = returnCheck.refusal(otherRegisteredDirectory());
         if (refusal != null && !isRefused) {
             isRefused = true;
             isQuarantined = true;

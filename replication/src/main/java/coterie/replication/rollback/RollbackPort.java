@@ -1,7 +1,9 @@
 package coterie.replication.rollback;
 
+import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.ring.NodeId;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** What the {@link RollbackGuard} needs from its node. */
 public interface RollbackPort {
@@ -15,8 +17,8 @@ public interface RollbackPort {
     /** Whether all members respond to a query, which version 0.1.0 does not. */
     boolean areAllMembersWitnesses();
 
-    /** The id of the directory that the metadata names as this member's, or 0. */
-    long registeredDirectory();
+    /** The directory that the metadata names as this member's, if any. */
+    @Nullable Registration registeredDirectory();
 
     /**
      * The wall time up to which a copy of the directory would have every tombstone that concerns

@@ -133,9 +133,12 @@ public record RunHistory(
 
     /** Whether the run is not one of the directory's own, and began after the first of those. */
     boolean beganBefore(ProcessRun other) {
-        return !localRuns.isEmpty()
-                && localRuns.getFirst().runOrder() < other.runOrder()
+        return beganBefore(other.runOrder())
                 && localRuns.stream().noneMatch(run -> run.id() == other.id());
+    }
+
+    boolean beganBefore(long runOrder) {
+        return !localRuns.isEmpty() && localRuns.getFirst().runOrder() < runOrder;
     }
 
     /**

@@ -2,9 +2,11 @@ package coterie.replication.rollback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.ring.NodeId;
 import coterie.storage.binary.MalformedException;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,8 +20,12 @@ class ReturnCheckTest {
     private static final RunHistory HISTORY =
             RunHistory.NONE.withLocalRun(OWN).withCurrentAt(CURRENT_AT);
 
+    private static Registration registeredAt(long millis) {
+        return new Registration(42, millis, List.of());
+    }
+
     private static String verdict(ReturnCheck check, boolean isAnotherRegistered) {
-        return switch (check.refusal(isAnotherRegistered)) {
+        return switch (check.refusal(isAnotherRegistered ? registeredAt(400) : null)) {
             case null -> "serves";
             case Refusal.Outdated _ -> "outdated";
             case Refusal.Replaced _ -> "replaced";
@@ -68,7 +74,7 @@ class ReturnCheckTest {
 
         check.onReply(new NodeId("n3"), LATER_CHECKPOINT, 0, false);
 
-        assertThat(check.refusal(false)).isEqualTo(new Refusal.Outdated(CURRENT_AT, PEER));
+        assertThat(check.refusal(null)).isEqualTo(new Refusal.Outdated(CURRENT_AT, PEER));
     }
 
     @Test
@@ -81,6 +87,19 @@ class ReturnCheckTest {
 
         check.onReply(new NodeId("n4"), LATER_CHECKPOINT, CURRENT_AT, true);
         assertThat(verdict(check, false)).isEqualTo("outdated");
+    }
+
+    @Test
+    void laterRegistrationNeedsNoWitness() {
+        Registration later = registeredAt(OWN.runOrder() + 1);
+
+        assertThat(new ReturnCheck(HISTORY, false).refusal(later))
+                .isEqualTo(new Refusal.Replaced());
+        assertThat(new ReturnCheck(HISTORY, false).refusal(registeredAt(OWN.runOrder()))).isNull();
+        assertThat(new ReturnCheck(HISTORY, true).refusal(later)).as("readmitted").isNull();
+        assertThat(new ReturnCheck(HISTORY.withCurrentAt(0), false).refusal(later))
+                .as("new")
+                .isNull();
     }
 
     @Test

@@ -2,6 +2,7 @@ package coterie.replication.rollback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,7 +34,7 @@ class RollbackGuardTest {
     private final VirtualTime time = new VirtualTime();
     private byte[] disk = {};
     private List<NodeId> otherMembers = List.of(PEER);
-    private long registeredDirectory;
+    private @Nullable Registration registeredDirectory;
     private boolean isRingChanging;
 
     private final class FakePort implements RollbackPort {
@@ -53,7 +55,7 @@ class RollbackGuardTest {
         }
 
         @Override
-        public long registeredDirectory() {
+        public @Nullable Registration registeredDirectory() {
             return registeredDirectory;
         }
 
@@ -156,7 +158,7 @@ class RollbackGuardTest {
             throws MalformedException {
         NodeId other = new NodeId("n3");
         otherMembers = List.of(PEER, other);
-        registeredDirectory = 42;
+        registeredDirectory = new Registration(42, 0, List.of());
         RollbackGuard guard =
                 startGuard(
                         RunHistory.NONE.withLocalRun(new ProcessRun(5, 2, 0, 0)).withCurrentAt(1));

@@ -15,6 +15,7 @@ import coterie.replication.testkit.VersionPlan;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
+import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.testkit.SimulatedDisk;
@@ -247,6 +248,61 @@ class OldDirectoryTest implements Interceptor {
         advance(15_000);
         assertThat(machine.isRetired()).isFalse();
         assertThat(count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(rollbacks);
+    }
+
+    @Test
+    void unrecordedDirectoryYieldsToARegisteredSuccessorThatNoMemberHasWitnessed() {
+        start(1, 4);
+        filter =
+                (from, _, message) ->
+                        from.equals(machine.id()) && message instanceof ConsensusMessage;
+        replaceDisk();
+        filter =
+                (from, _, message) ->
+                        from.equals(machine.id()) && message instanceof WitnessRequest;
+        replaceDisk();
+        assertThat(registeredDirectory()).isEqualTo(machine.directoryId().value());
+        filter = (_, _, _) -> false;
+
+        machine.startPredecessor();
+        advance(15_000);
+
+        assertThat(registeredDirectory()).isEqualTo(machine.directoryId().value());
+        assertThat(Objects.requireNonNull(machine.predecessor()).isRetired()).isTrue();
+    }
+
+    @Test
+    void replacedDiskGetsNoVoteWhileItsSuccessorsIncarnationIsUnknown() {
+        start(1, 4);
+        advance(15_000);
+        filter =
+                (from, to, message) ->
+                        from.equals(machine.id())
+                                && to.equals(
+                                        cluster.processes()
+                                                .getFirst()
+                                                .node()
+                                                .metadataLog()
+                                                .leader())
+                                && message instanceof ConsensusMessage consensus
+                                && consensus.message().isCatchUpRequest();
+        replaceDisk();
+        NodeId leader = cluster.processes().getFirst().node().metadataLog().leader();
+
+        cluster.machines().stream()
+                .filter(voter -> !voter.id().equals(leader))
+                .findFirst()
+                .orElseThrow()
+                .crash();
+        advance(60_000);
+        assertThat(cluster.metadataChecker().voters().nodes()).doesNotContain(machine.id());
+
+        filter = (_, _, _) -> false;
+        advance(15_000);
+        assertThat(
+                        machine.canVoteAs(
+                                cluster.metadataChecker().voters().incarnationOf(machine.id())))
+                .isTrue();
     }
 
     private void replaceDisk() {

@@ -28,7 +28,8 @@ public record MemberDirectories(SortedMap<NodeId, Registration> byMember) {
     /**
      * The directories of one member.
      *
-     * @param sinceMillis the wall time of the registration, for operators
+     * @param sinceMillis the wall time of the start at which the directory registered. No directory
+     *     that had run before then takes over by itself
      * @param replaced the member's earlier directories, newest first
      */
     public record Registration(long current, long sinceMillis, List<Long> replaced) {
