@@ -86,7 +86,8 @@ record ReadPolicy(
                                                                 ? round.allPrimaries().toList()
                                                                 : rankedPrimaries);
                     };
-            if (mayLearnMore || (expectsMore && awaitsExpectedNode(round))) {
+            if ((mayLearnMore || (expectsMore && awaitsExpectedNode(round)))
+                    && (mayBeLost || isWorthWaiting(round))) {
                 return Verdict.WAIT;
             }
         }
@@ -160,6 +161,11 @@ record ReadPolicy(
             }
         }
         return false;
+    }
+
+    private boolean isWorthWaiting(Round round) {
+        return purpose != ReadPurpose.FIND_LOSS
+                || round.awaitedTargets().stream().map(Target::node).anyMatch(isResponsive);
     }
 
     private boolean awaitsAny(Round round, List<NodeId> nodes) {

@@ -10,6 +10,12 @@ public enum ReadPurpose {
 
     /** A map's update merges it. */
     MERGE,
+    /**
+     * A new map must not hide a loss that another replica knows of. Unresponsive ones are not
+     * awaited.
+     */
+    FIND_LOSS,
+
     /** Any other write replaces it. */
     REPLACE,
 
@@ -26,6 +32,6 @@ public enum ReadPurpose {
 
     /** Otherwise a lost key reads as absent, so that a write can replace it. */
     boolean failsOnLoss() {
-        return this == RETURN || this == MERGE;
+        return this == RETURN || this == MERGE || this == FIND_LOSS;
     }
 }

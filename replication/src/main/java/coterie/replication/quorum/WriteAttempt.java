@@ -202,7 +202,7 @@ final class WriteAttempt {
                                 // A replica that is only unverified asks those that respond. Until
                                 // the upgrade is final, no write needs the earlier replicas.
                                 readMajority(
-                                        ReadPurpose.MERGE,
+                                        mayMissLoss ? ReadPurpose.MERGE : ReadPurpose.FIND_LOSS,
                                         mayMissLoss && needsMajority() && rules().changesEnd(),
                                         onFound);
                             } else {

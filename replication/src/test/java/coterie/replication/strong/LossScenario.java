@@ -218,6 +218,11 @@ abstract class LossScenario {
     }
 
     String increment(KeyValueStore store) {
+        WriteOutcome outcome = await(done -> store.put(incrementRequest(), done));
+        return describe(outcome);
+    }
+
+    static PutRequest incrementRequest() {
         KeyWrite update =
                 new KeyWrite.UpdateMap(
                         new MapUpdate(
@@ -225,13 +230,7 @@ abstract class LossScenario {
                                 List.of(),
                                 List.of(),
                                 1_000));
-        WriteOutcome outcome =
-                await(done ->
-                        store.put(
-                                new PutRequest(KEY, VALUE, null, null, null, null, TIMEOUT_NANOS)
-                                        .withAction(update),
-                                done));
-        return describe(outcome);
+        return new PutRequest(KEY, VALUE, null, null, null, null, TIMEOUT_NANOS).withAction(update);
     }
 
     String deleteByPrefix(String prefix) {

@@ -9,6 +9,7 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.Losses;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.LossAcceptance;
@@ -20,6 +21,7 @@ import coterie.ring.RingChange;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.Tombstone;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -292,6 +294,28 @@ class LostDataTest extends LossScenario {
         cluster.crash(owner);
 
         assertThat(increment()).isEqualTo("written");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STRICT", "SLOPPY"})
+    void replacedDiskBeginsANewMapWithoutWaitingForAFrozenReplica(Quorum.Kind kind) {
+        BucketProperties base = BucketProperties.DEFAULT;
+        cluster.applyMetadata(
+                new Command.SetBucket(
+                        "b@",
+                        new BucketProperties(3, base.r(), base.w(), kind, base.conflict()),
+                        true));
+        replaceCoordinatorsDiskWithoutRefill();
+        cluster.setMessageFilter(
+                (to, message) -> !(message instanceof RepairRequest) && !to.value().equals(owner));
+        var _ = get(3);
+        cluster.advanceMillis(600);
+        List<WriteOutcome> outcomes = new ArrayList<>();
+
+        store().put(incrementRequest(), outcomes::add);
+        cluster.advanceMillis(50);
+
+        assertThat(outcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
     }
 
     @Test
