@@ -98,7 +98,7 @@ public final class Gossiper {
                 applyRumours(ping.rumours());
                 recordLoad(from, ping.load());
                 replyToPing(from, ping);
-                pingIfDisconnected(from);
+                pingIfInDoubt(from);
             }
             case Gossip.PingRequest request -> {
                 applyRumours(request.rumours());
@@ -124,12 +124,20 @@ public final class Gossiper {
         }
     }
 
-    /** The reply to the first ping is lost if the member's own connection came up later. */
-    private void pingIfDisconnected(NodeId member) {
+    /**
+     * A member pings when its own connection comes up. Its earlier replies and refutations were
+     * lost.
+     */
+    private void pingIfInDoubt(NodeId member) {
         MemberLiveness liveness = livenessTable.get(member);
-        if (liveness != null && liveness.isDisconnected()) {
+        if (liveness != null && (liveness.isDisconnected() || isRefutable(liveness.rumour()))) {
             prober.pingNow(member);
         }
+    }
+
+    private static boolean isRefutable(Rumour rumour) {
+        return rumour.state() != Rumour.State.ALIVE
+                && rumour.incarnation() < Rumour.MAX_INCARNATION;
     }
 
     private void applyRumours(List<Rumour> rumours) {

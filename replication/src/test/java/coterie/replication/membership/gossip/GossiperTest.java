@@ -69,6 +69,21 @@ class GossiperTest {
     }
 
     @Test
+    void deadMemberThatPingsIsAskedForItsRefutationAtOnce() {
+        Gossiper gossiper = fixture.gossiper(3);
+        gossiper.onMessage(N2, ping(dead(N3, 2, N2)));
+
+        gossiper.onMessage(N3, ping());
+
+        Gossip.Ping request = fixture.lastSent(Gossip.Ping.class, N3);
+        assertThat(request.rumours().getFirst()).isEqualTo(dead(N3, 2, N2));
+        gossiper.onMessage(N3, fixture.pongTo(request, Rumour.alive(N3, 3)));
+        assertThat(gossiper.isReachable(N3)).isTrue();
+        gossiper.onMessage(N3, ping());
+        assertThat(fixture.lastSent(Gossip.Ping.class, N3)).isSameAs(request);
+    }
+
+    @Test
     void disconnectedMemberIsUnreachableUntilItRepliesToALaterPing() {
         Gossiper gossiper = fixture.gossiper(3);
         gossiper.onConnected(N2);
