@@ -319,6 +319,21 @@ class LostDataTest extends LossScenario {
     }
 
     @Test
+    void lossCanBeAcceptedAlthoughItsOwnRecordWasCorruptAtTheFirstAttempt() {
+        setN("b@", 1, true);
+        loseKey(1);
+        var _ = get(1);
+        cluster.advanceMillis(5_000);
+        cluster.corrupt(owner, KEY);
+        var _ = requestAcceptance();
+        cluster.advanceMillis(10_000);
+
+        acceptLoss();
+
+        assertThat(get(1)).isEqualTo("absent");
+    }
+
+    @Test
     void mapDoesNotBeginAgainBeforeItsDamageIsReported() {
         cluster.setHasLeader(false);
         loseShards(3);

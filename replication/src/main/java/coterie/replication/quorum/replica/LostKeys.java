@@ -154,7 +154,8 @@ final class LostKeys {
                                     // No replica had more, so this must not wait for one that is
                                     // down.
                                     shard.engine().update(key, VERIFY, _ -> {});
-                                } else if (!lookup.isLost()) {
+                                } else if (!lookup.isLost()
+                                        || lookup instanceof RecordLookup.Corrupt) {
                                     remove(key);
                                     recover.accept(key);
                                 }
@@ -270,7 +271,8 @@ final class LostKeys {
             if (converts) {
                 converted.add(partition);
             }
-            if (hasLostKeys) {
+            // A listed key whose record is corrupt again needs the marker too.
+            if (hasLostKeys || partitionsOfKeys().contains(partition)) {
                 scanNext();
             } else {
                 toAccept.remove(partition);
