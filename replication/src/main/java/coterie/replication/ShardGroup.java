@@ -118,6 +118,11 @@ final class ShardGroup implements RingPort, RollbackPort {
     }
 
     @Override
+    public void onCheckComplete() {
+        shards.forEach(shard -> shard.post(shard.context().trust()::reportDamage));
+    }
+
+    @Override
     public void onRefused(Refusal refusal) {
         node.onRefused(refusal);
     }

@@ -380,6 +380,7 @@ public final class RollbackGuard implements RollbackWitnesses {
             pendingMembers.removeAll(disconnectedMembers);
         }
         boolean wasWithheld = mayHaveSuccessor();
+        boolean wasComplete = isCheckComplete;
         isCheckComplete |=
                 stage != Stage.RECORDING_LOSS
                         && stage != Stage.COPIED
@@ -398,6 +399,9 @@ public final class RollbackGuard implements RollbackWitnesses {
                                 .toList()
                         : List.of();
         updateQuarantine(!isCheckComplete && waitedNanos < TIMEOUT_NANOS);
+        if (isCheckComplete && !wasComplete) {
+            port.onCheckComplete();
+        }
         // Without this time, the directory would pass for a new one.
         if (isConfirmed() && !returnCheck.applies() && currentAtSavedNanos == null) {
             currentAtSavedNanos = environment.nanos();

@@ -29,6 +29,9 @@ public interface RollbackPort {
     /** Called when {@link RollbackGuard#mayShareRecordsWith} has become true for a member. */
     void onSharingAllowed();
 
+    /** Called when {@link RollbackGuard#isCheckComplete} has become true. */
+    void onCheckComplete();
+
     /** Called at most once. The node shares no records from then on. */
     void onRefused(Refusal refusal);
 

@@ -70,7 +70,8 @@ final class DamageReporter {
         if (isReporting || !rings.sharesLosses() || trust.isClean() || shard.engine().isStopped()) {
             return;
         }
-        Report report = nextReport();
+        // The damage of a directory that is about to be refused is not the member's.
+        Report report = node.isRollbackCheckDone() ? nextReport() : null;
         if (report != null) {
             isReporting = true;
             node.commit(

@@ -292,6 +292,11 @@ public final class ReplicaTrust {
         reporter.advance();
     }
 
+    /** Sends a report that has waited for the check of the data directory. */
+    public void reportDamage() {
+        reporter.advance();
+    }
+
     void onReported() {
         publish();
         reporter.advance();

@@ -68,6 +68,9 @@ class RollbackGuardTest {
         public void onSharingAllowed() {}
 
         @Override
+        public void onCheckComplete() {}
+
+        @Override
         public void onRefused(Refusal refusal) {
             throw new AssertionError(refusal);
         }

@@ -305,6 +305,24 @@ class OldDirectoryTest implements Interceptor {
                 .isTrue();
     }
 
+    @Test
+    void oldDirectoryDoesNotReportItsDamageAsTheMembers() {
+        start(1, 4);
+        Runnable rollBack = snapshotBeforeAPurge();
+        filter = (_, _, message) -> message instanceof WitnessReply;
+        rollBack.run();
+        machine.crash();
+        machine.loseShardDirectory(0);
+
+        machine.start();
+        advance(2_000);
+        filter = (_, _, _) -> false;
+        advance(5_000);
+
+        assertThat(machine.isRetired()).isTrue();
+        assertThat(cluster.metadataChecker().latestMetadata().losses().damaged()).isEmpty();
+    }
+
     private void replaceDisk() {
         machine.crash();
         advance(2_000);
