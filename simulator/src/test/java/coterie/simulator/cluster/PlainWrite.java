@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A write that may have taken effect, and the {@link Exemption}s that apply to it. */
@@ -59,6 +60,9 @@ final class PlainWrite {
     private final Set<Exemption> exemptions = EnumSet.noneOf(Exemption.class);
     private final List<Machine> fallbacks = new ArrayList<>();
 
+    /** The primaries to which the fallbacks hand their copies. */
+    private final List<NodeId> hintTargets = new ArrayList<>();
+
     /** The nodes of the receipt, or the primaries when the cluster was last safe. */
     private List<NodeId> holders;
 
@@ -88,6 +92,7 @@ final class PlainWrite {
         for (Target target : replicas) {
             if (!target.isPrimary()) {
                 fallbacks.add(timeline.cluster.machine(target.node()));
+                hintTargets.add(target.intendedPrimary());
                 exemptions.add(Exemption.HINTED);
             }
         }
@@ -144,7 +149,7 @@ final class PlainWrite {
     /** Must be called between requests, because one in progress may have missed the hint. */
     void checkHints() {
         if (exemptions.contains(Exemption.HINTED)
-                && !hasLostCopy()
+                && holders.stream().noneMatch(this::hasLostCopyOn)
                 && fallbacks.stream().allMatch(machine -> machine.disks().hintCount() == 0)) {
             exemptions.remove(Exemption.HINTED);
         }
@@ -155,6 +160,7 @@ final class PlainWrite {
         exemptions.retainAll(EnumSet.of(Exemption.LOST_DISKS, Exemption.UNFINISHED_UPGRADE));
         holders = timeline.cluster.primaries(intent.key, timeline.bucketOf(intent.key).n());
         fallbacks.clear();
+        hintTargets.clear();
         heldSinceNanos = timeline.now();
     }
 
@@ -166,7 +172,7 @@ final class PlainWrite {
     }
 
     boolean hasLostCopy() {
-        return holders.stream().anyMatch(this::hasLostCopyOn);
+        return Stream.concat(holders.stream(), hintTargets.stream()).anyMatch(this::hasLostCopyOn);
     }
 
     private boolean hasLostCopyOn(NodeId node) {
