@@ -18,7 +18,9 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Damages one, several or all replicas of a key, and tells {@link PlainLosses} what it hit. */
 final class PlainDamage {
@@ -120,11 +122,20 @@ final class PlainDamage {
     }
 
     /** The disk may have had the last copy of a damaged key, and a snapshot may bring one back. */
-    void onDiskLost(Machine victim) {
+    @Nullable Machine loseDisk(Supplier<@Nullable Machine> loss) {
+        List<Key> endangered =
+                oracle.keys().stream()
+                        .filter(key -> oracle.losses.isHit(key) && !hasNoCopy(key))
+                        .toList();
+        Machine victim = loss.get();
+        if (victim == null) {
+            return null;
+        }
         oracle.keys().stream().filter(key -> !hasNoCopy(key)).forEach(oracle.losses::onReplaced);
-        oracle.keys().stream()
-                .filter(key -> oracle.losses.isHitButNotDestroyed(key) && hasNoCopy(key))
+        endangered.stream()
+                .filter(this::hasNoCopy)
                 .forEach(key -> oracle.losses.onLastCopyDestroyed(key, victim));
+        return victim;
     }
 
     private boolean hasNoCopy(Key key) {

@@ -39,10 +39,6 @@ final class PlainLosses {
     private final Set<Key> destroyed = new TreeSet<>();
     private final Set<Key> destroyedBeforeUpgrade = new TreeSet<>();
     private final Set<Key> namedBeforeUpgrade = new TreeSet<>();
-
-    /** A snapshot may bring back the record of such a loss, but destroys nothing more. */
-    private final Set<Key> accepted = new TreeSet<>();
-
     private long safeAtNanos;
     private long acceptsUntilNanos;
 
@@ -133,12 +129,11 @@ final class PlainLosses {
     }
 
     void onReplaced(Key key) {
-        Stream.of(destroyed, destroyedBeforeUpgrade, namedBeforeUpgrade, accepted)
+        Stream.of(destroyed, destroyedBeforeUpgrade, namedBeforeUpgrade)
                 .forEach(keys -> keys.remove(key));
     }
 
     void onAcceptance(long timeoutNanos) {
-        accepted.addAll(destroyed);
         Stream.of(destroyed, destroyedBeforeUpgrade, namedBeforeUpgrade).forEach(Set::clear);
         acceptsUntilNanos = timeline.now() + timeoutNanos;
     }
@@ -155,10 +150,8 @@ final class PlainLosses {
         return destroyed.contains(key);
     }
 
-    boolean isHitButNotDestroyed(Key key) {
-        return hits(key).findAny().isPresent()
-                && !destroyed.contains(key)
-                && !accepted.contains(key);
+    boolean isHit(Key key) {
+        return hits(key).findAny().isPresent();
     }
 
     /** Whether the nodes that have lost their copy of the key have been serving for a while. */

@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Injects the faults, and takes the actions, that a {@link PlainDraw} has chosen. */
 final class PlainOperator {
@@ -87,7 +89,7 @@ final class PlainOperator {
         this.cluster = timeline.cluster;
         this.random = random;
         this.ringOperator = new SimulatedOperator(cluster, random.split());
-        this.rollbacks = new PlainRollbacks(timeline, random, this::onDiskLost);
+        this.rollbacks = new PlainRollbacks(timeline, random, this::loseDisk);
         this.actions = new ArrayList<>(draw.actions());
     }
 
@@ -242,24 +244,20 @@ final class PlainOperator {
     }
 
     private void replaceDisk() {
-        Machine wiped = new DiskWipes(cluster, random).wipeRandomMachine();
-        if (wiped != null) {
-            onDiskLost(wiped);
-        }
+        loseDisk(new DiskWipes(cluster, random)::wipeRandomMachine);
     }
 
-    private void onDiskLost(Machine machine) {
-        new PlainDamage(timeline, oracle, random).onDiskLost(machine);
-        startLater(machine);
+    private @Nullable Machine loseDisk(Supplier<@Nullable Machine> loss) {
+        Machine victim = new PlainDamage(timeline, oracle, random).loseDisk(loss);
+        if (victim != null) {
+            startLater(victim);
+        }
+        return victim;
     }
 
     private boolean replaceDirectory(Machine victim) {
         List<Integer> shards = IntStream.range(0, victim.shardCount()).boxed().toList();
-        boolean isReplaced = new DiskWipes(cluster, random).wipe(victim, shards) != null;
-        if (isReplaced) {
-            onDiskLost(victim);
-        }
-        return isReplaced;
+        return loseDisk(() -> new DiskWipes(cluster, random).wipe(victim, shards)) != null;
     }
 
     /** Lets a new directory run, but not register, and then replaces it too. */

@@ -2,8 +2,10 @@ package coterie.simulator.cluster;
 
 import coterie.replication.membership.metadata.DirectoryId;
 import java.util.SplittableRandom;
-import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Rolls machines back to snapshots of any age, and replaces the directories that are refused. */
 final class PlainRollbacks {
@@ -11,14 +13,18 @@ final class PlainRollbacks {
 
     private final PlainTimeline timeline;
     private final DiskRollbacks rollbacks;
-    private final Consumer<Machine> onDiskLost;
+    private final Function<Supplier<@Nullable Machine>, @Nullable Machine> loseDisk;
 
     /**
-     * @param onDiskLost receives a machine that is down, and has an older or an empty disk
+     * @param loseDisk runs a fault that may leave a machine down with an older disk, and returns
+     *     that machine
      */
-    PlainRollbacks(PlainTimeline timeline, SplittableRandom random, Consumer<Machine> onDiskLost) {
+    PlainRollbacks(
+            PlainTimeline timeline,
+            SplittableRandom random,
+            Function<Supplier<@Nullable Machine>, @Nullable Machine> loseDisk) {
         this.timeline = timeline;
-        this.onDiskLost = onDiskLost;
+        this.loseDisk = loseDisk;
         this.rollbacks =
                 new DiskRollbacks(
                         timeline.cluster, new DiskWipes(timeline.cluster, random), random);
@@ -26,10 +32,9 @@ final class PlainRollbacks {
 
     void snapshotOrRollBack() {
         timeline.cluster.machines().forEach(Machine::reportPurges);
-        Machine machine = rollbacks.backUpOrRestoreIfDetectable();
+        Machine machine = loseDisk.apply(rollbacks::backUpOrRestoreIfDetectable);
         if (machine != null) {
             timeline.record("roll " + machine.id() + " back");
-            onDiskLost.accept(machine);
             replaceIfRefused(machine, machine.directoryId());
         }
     }
