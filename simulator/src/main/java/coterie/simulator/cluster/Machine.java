@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
 import coterie.replication.membership.metadata.DirectoryId;
+import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.replication.rollback.RunHistory;
 import coterie.replication.strong.RegisterDigests;
 import coterie.replication.strong.StrongShard;
@@ -459,9 +460,35 @@ final class Machine {
     boolean canAppearRolledBack() {
         return restoredAtNanos >= 0
                 || (predecessor != null && predecessor.process != null)
+                || hasReplacedDirectoryRunAgain()
                 || storedRunHistory().minCheckedOrder() == minCheckedOrderAtWipe
                 || (startedWithClockBehindWipedRun
                         && storedRunHistory().minCheckedOrder() <= maxWipedRunOrder);
+    }
+
+    /**
+     * A recorded directory that only meets members which have missed its replacement serves with
+     * them. This directory then really lacks that run.
+     */
+    private boolean hasReplacedDirectoryRunAgain() {
+        Registration takeover =
+                predecessor == null
+                        ? null
+                        : cluster.metadataChecker()
+                                .latestMetadata()
+                                .directories()
+                                .lastTakeoverOf(id);
+        if (predecessor == null
+                || takeover == null
+                || !takeover.replaced().contains(predecessor.directoryId)) {
+            return false;
+        }
+        return predecessor.storedRunHistory().localRuns().stream()
+                .filter(run -> run.runOrder() > takeover.sinceMillis())
+                .anyMatch(run ->
+                        cluster.machines().stream()
+                                .anyMatch(peer ->
+                                        peer.storedRunHistory().latestRunOf(id).id() == run.id()));
     }
 
     long fileIdentity() {

@@ -48,8 +48,10 @@ final class PlainLosses {
     }
 
     void onDamage(NodeId node, List<Key> keys, Collection<PartitionId> ranges) {
+        // A snapshot has the records and the metadata of an earlier n.
+        long sinceNanos = cluster.machine(node).restoredAtNanos() >= safeAtNanos ? 0 : safeAtNanos;
         damages.add(
-                new Damage(timeline.now(), node, keys, ranges, timeline.statesSince(safeAtNanos)));
+                new Damage(timeline.now(), node, keys, ranges, timeline.statesSince(sinceNanos)));
         // The damage may have destroyed the last record that named a lost key. See isNoticeable.
         destroyed.removeIf(key ->
                 ranges.contains(partitionOf(key))
