@@ -1,48 +1,47 @@
 package coterie.storage;
 
+import coterie.ring.Key;
+import java.util.List;
 import java.util.function.Function;
 
 /**
  * A read-modify-write operation on the register rows (the stored state of strong keys) of one
- * partition. It must be a pure function of their contents, because the engine may apply it again.
+ * partition.
  *
+ * @param function reads and modifies the rows, and returns the result for the listener. It must be
+ *     a pure function of their contents, because the engine may apply it again
+ * @param sizeBytes the size of the values that it writes
+ * @param canUseReservedSpace whether it may use the disk space that is reserved for deletes
+ * @param keys the keys that it reads. They only let the engine load their pages together
+ * @param mayRemove whether it may remove those keys, which needs further pages
  * @param <A> the result type
  */
-public interface RegisterRowUpdate<A> {
-
-    /** Reads and modifies the rows, and returns the result for the listener. */
-    A apply(RegisterRows rows);
-
-    /** Returns the size of the values that this update writes. */
-    long sizeBytes();
-
-    /**
-     * Whether this update may use the disk space reserved for deletes when the disk is nearly full.
-     */
-    boolean canUseReservedSpace();
+public record RegisterRowUpdate<A>(
+        Function<RegisterRows, A> function,
+        long sizeBytes,
+        boolean canUseReservedSpace,
+        List<Key> keys,
+        boolean mayRemove) {
 
     /** Wraps a function that writes no new value, and may therefore use the reserved space. */
-    static <A> RegisterRowUpdate<A> of(Function<RegisterRows, A> function) {
+    public static <A> RegisterRowUpdate<A> of(Function<RegisterRows, A> function) {
         return of(0, true, function);
     }
 
-    static <A> RegisterRowUpdate<A> of(
+    public static <A> RegisterRowUpdate<A> of(
             long sizeBytes, boolean canUseReservedSpace, Function<RegisterRows, A> function) {
-        return new RegisterRowUpdate<>() {
-            @Override
-            public A apply(RegisterRows rows) {
-                return function.apply(rows);
-            }
+        return new RegisterRowUpdate<>(function, sizeBytes, canUseReservedSpace, List.of(), false);
+    }
 
-            @Override
-            public long sizeBytes() {
-                return sizeBytes;
-            }
+    public RegisterRowUpdate<A> reading(List<Key> readKeys) {
+        return new RegisterRowUpdate<>(function, sizeBytes, canUseReservedSpace, readKeys, false);
+    }
 
-            @Override
-            public boolean canUseReservedSpace() {
-                return canUseReservedSpace;
-            }
-        };
+    public RegisterRowUpdate<A> removing(List<Key> removedKeys) {
+        return new RegisterRowUpdate<>(function, sizeBytes, canUseReservedSpace, removedKeys, true);
+    }
+
+    public A apply(RegisterRows rows) {
+        return function.apply(rows);
     }
 }

@@ -14,7 +14,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.EngineHarness.Bounds;
-import coterie.storage.RegisterRowProbe.FunctionUpdate;
 import coterie.storage.RegisterRowProbe.RecordingRowListener;
 import coterie.storage.UpdateOutcome.Cause;
 import java.util.ArrayList;
@@ -317,10 +316,7 @@ public abstract class RegisterRowContract {
     void updateIsDroppedWhenItsCallerStoppedWaiting() {
         assertThat(
                         probe.awaitFailure(
-                                probe.send(
-                                        PARTITION,
-                                        new FunctionUpdate<>(put(KEY, "v"), 0, true),
-                                        false)))
+                                probe.send(PARTITION, RegisterRowUpdate.of(put(KEY, "v")), false)))
                 .isEqualTo(new UpdateOutcome.Rejected(Cause.EXPIRED));
         assertThat(probe.read(KEY)).containsExactly(MISSING, MISSING);
     }
@@ -371,14 +367,14 @@ public abstract class RegisterRowContract {
                         .filter(candidate -> PARTITIONER.of(candidate).equals(PARTITION))
                         .findFirst()
                         .orElseThrow();
-        return new FunctionUpdate<>(
+        return RegisterRowUpdate.of(
+                content.length,
+                canUseReservedSpace,
                 rows -> {
                     appliedCount++;
                     rows.put(key, content, false);
                     return true;
-                },
-                content.length,
-                canUseReservedSpace);
+                });
     }
 
     @Test

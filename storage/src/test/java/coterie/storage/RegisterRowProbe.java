@@ -55,16 +55,6 @@ public final class RegisterRowProbe {
         };
     }
 
-    /** An update that runs a function, and declares the given size. */
-    public record FunctionUpdate<A>(
-            Function<RegisterRows, A> function, long sizeBytes, boolean canUseReservedSpace)
-            implements RegisterRowUpdate<A> {
-        @Override
-        public A apply(RegisterRows rows) {
-            return function.apply(rows);
-        }
-    }
-
     /** Writes a row that appears in listings, and returns its previous content. */
     public static Function<RegisterRows, String> put(Key key, String text) {
         return rows -> {
@@ -91,7 +81,7 @@ public final class RegisterRowProbe {
     /** Queues an update and does not wait for it. */
     public <A> RecordingRowListener<A> send(
             PartitionId partition, Function<RegisterRows, A> function) {
-        return send(partition, new FunctionUpdate<>(function, 0, false), true);
+        return send(partition, RegisterRowUpdate.of(0, false, function), true);
     }
 
     public <A> RecordingRowListener<A> send(

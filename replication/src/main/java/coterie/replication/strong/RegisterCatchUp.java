@@ -173,9 +173,12 @@ final class RegisterCatchUp {
         // ring change may be what frees its full disk.
         RegisterRowUpdate<Boolean> update =
                 RegisterRowUpdate.of(
-                        bytes,
-                        isAlreadyComplete,
-                        rows -> registers.stream().allMatch(entry -> storeCopy(rows, entry)));
+                                bytes,
+                                isAlreadyComplete,
+                                rows ->
+                                        registers.stream()
+                                                .allMatch(entry -> storeCopy(rows, entry)))
+                        .reading(registers.stream().map(RegisterCopy::key).toList());
         Consumer<Boolean> onStored =
                 isStored -> {
                     if (isStored) {

@@ -104,7 +104,8 @@ final class RegisterExpiry implements ExpiryLoop.Handler {
         shard.engine()
                 .updateRegisters(
                         shard.rings().partitionOf(key),
-                        RegisterRowUpdate.of(rows -> validateIndexEntry(acceptors, rows, entry)),
+                        RegisterRowUpdate.of(rows -> validateIndexEntry(acceptors, rows, entry))
+                                .reading(List.of(key)),
                         RegisterUpdateListener.of(
                                 isStored -> (isStored ? action : otherwise).run(), otherwise));
     }

@@ -26,6 +26,7 @@ import coterie.storage.RegisterRows;
 import coterie.storage.RegisterUpdateListener;
 import coterie.storage.UpdateOutcome;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -339,8 +340,12 @@ final class StrongReplica {
         shard.engine()
                 .updateRegisters(
                         partition,
-                        RegisterRowUpdate.of(
-                                bytes, mayUseReserve, newUpdate(request.key(), request.request())),
+                        new RegisterRowUpdate<>(
+                                newUpdate(request.key(), request.request()),
+                                bytes,
+                                mayUseReserve,
+                                List.of(request.key()),
+                                request.request() instanceof AcceptorRequest.PurgeTombstone),
                         storageListener);
     }
 

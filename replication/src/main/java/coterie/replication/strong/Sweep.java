@@ -410,7 +410,7 @@ final class Sweep {
         shard.engine()
                 .updateRegisters(
                         partition,
-                        RegisterRowUpdate.of(rows -> remove(acceptors, rows, keys)),
+                        RegisterRowUpdate.of(rows -> remove(acceptors, rows, keys)).removing(keys),
                         RegisterUpdateListener.of(
                                 onRemoveResult, () -> onRemoveResult.accept(false)));
     }

@@ -12,7 +12,7 @@ import coterie.replication.strong.register.Register.VoteIntegrity;
 import coterie.replication.strong.register.RegisterState;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.Key;
-import coterie.storage.RegisterRowProbe;
+import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterRows;
 import coterie.storage.RegisterUpdateListener;
 import coterie.storage.UpdateOutcome;
@@ -78,7 +78,7 @@ class StrongListingLostRegistersTest {
         cluster.engine(node)
                 .updateRegisters(
                         cluster.membership().ring().partitioner().of(key),
-                        new RegisterRowProbe.FunctionUpdate<>(update, 0, true),
+                        RegisterRowUpdate.of(update),
                         new FailOnErrorListener());
     }
 

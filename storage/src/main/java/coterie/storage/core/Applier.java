@@ -13,7 +13,6 @@ import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
 import coterie.storage.RegisterRows;
 import coterie.storage.RegisterUpdateListener;
-import coterie.storage.ShardTable;
 import coterie.storage.Slot;
 import coterie.storage.Stamp;
 import coterie.storage.StoredRecord;
@@ -30,7 +29,6 @@ import coterie.storage.table.BufferedRegisterRows;
 import coterie.storage.table.ChangeIndex;
 import coterie.storage.table.ChangeIndexRows;
 import coterie.storage.table.ExpiryRows;
-import coterie.storage.table.RowKeys;
 import coterie.storage.table.SideTableSummary;
 import coterie.storage.table.SideTableTransaction;
 import coterie.storage.table.StagedChange;
@@ -44,9 +42,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,7 +120,7 @@ final class Applier {
         List<AppliedUpdate> applied = new ArrayList<>(batch.size());
         int next = 0;
         try (ReadView snapshot = tables.writerView().open()) {
-            snapshot.expect(UpcomingReads.of(() -> slotsOf(batch), this::readOf));
+            snapshot.expect(reads().ofBatch(batch));
             while (next < batch.size() && group.bytes() + retainedBytes < groupLimitBytes) {
                 switch (batch.get(next++)) {
                     case QueuedRepairChange repairChange ->
@@ -137,14 +133,13 @@ final class Applier {
                                         : space.forWrites();
                         apply(pending, hasSpace, snapshot, applied);
                     }
-                    case UpdateQueue.QueuedIndexStep step ->
-                            applied.add(
-                                    apply(
-                                            step,
-                                            step.canUseReservedSpace()
-                                                    ? space.forDeletes()
-                                                    : space.forWrites(),
-                                            snapshot));
+                    case UpdateQueue.QueuedIndexStep step -> {
+                        boolean hasSpace =
+                                step.canUseReservedSpace() ? space.forDeletes() : space.forWrites();
+                        applied.add(apply(step, hasSpace, snapshot));
+                        // The step has announced its own reads instead.
+                        snapshot.expect(reads().ofBatch(batch.subList(next, batch.size())));
+                    }
                     case QueuedRegisterUpdate<?> registerUpdate -> {
                         boolean hasSpace =
                                 registerUpdate.canUseReservedSpace()
@@ -158,22 +153,8 @@ final class Applier {
         return new AppliedBatch(applied, batch.subList(next, batch.size()));
     }
 
-    private static Stream<Slot> slotsOf(List<Work> batch) {
-        return batch.stream()
-                .flatMap(work ->
-                        work instanceof QueuedCommit commit
-                                ? commit.steps().stream()
-                                : Stream.empty())
-                .map(CommitStep::slot);
-    }
-
-    private Consumer<SortedTables.View> readOf(Slot slot) {
-        return switch (slot) {
-            case Slot.LocalReplica(Key key) ->
-                    UpcomingReads.row(
-                            ShardTable.RECORDS, KeyCodec.recordKey(partitioner.of(key), key));
-            case Slot.Hint hint -> UpcomingReads.row(ShardTable.HINTS, RowKeys.hint(hint));
-        };
+    private UpdateReads reads() {
+        return new UpdateReads(partitioner, indexedBuckets);
     }
 
     /** The updates that were applied, and those left for the next iteration. */
@@ -269,8 +250,10 @@ final class Applier {
             newBuckets.add(pending.step().bucket());
             indexedBuckets = newBuckets;
         }
+        ChangeIndex.UpcomingKeys upcoming =
+                (keys, areStrong) -> snapshot.expect(reads().ofKeys(keys, areStrong));
         return new AppliedUpdate.AwaitingSync<>(
-                pending.listener(), changeIndex(snapshot).apply(pending.step()));
+                pending.listener(), changeIndex(snapshot).apply(pending.step(), upcoming));
     }
 
     private @Nullable ChangeIndex changeIndexFor(Key key, ReadView snapshot) {

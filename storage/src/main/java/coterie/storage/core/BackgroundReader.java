@@ -10,6 +10,8 @@ import coterie.storage.ScrubScan;
 import coterie.storage.TableScan;
 import coterie.storage.table.ChangeIndexRows;
 import coterie.storage.table.SideTableReader;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,9 @@ final class BackgroundReader {
     private final Partitioner partitioner;
     private final DotSequence dotSequence;
     private final RowScrubber scrubber;
+
+    /** The queued reads of collections whose first pages have not been requested. */
+    private final Queue<Consumer<SortedTables.View>> beginnings = new ConcurrentLinkedQueue<>();
 
     BackgroundReader(
             Tables tables,
@@ -50,17 +55,30 @@ final class BackgroundReader {
             TableScan<P> scan,
             SideTableReader.UnreadableHintListener onCorruptHint,
             Consumer<@Nullable P> listener) {
+        Runnable withdraw = announce(scan);
         boolean isScheduled =
                 !writer.isTerminated()
                         && runtime.submitBackgroundRead(
                                 scan instanceof RangeScan,
                                 () -> {
+                                    withdraw.run();
                                     P page = tryRead(() -> readPage(scan, onCorruptHint));
                                     runtime.post(() -> listener.accept(page));
                                 });
         if (!isScheduled) {
+            withdraw.run();
             runtime.post(() -> listener.accept(null));
         }
+    }
+
+    /** Lets an earlier read load this one's first pages with its own. Returns how to undo that. */
+    private Runnable announce(TableScan<?> scan) {
+        if (!(scan instanceof RangeScan<?> range && RangeReader.isOneCollection(range))) {
+            return () -> {};
+        }
+        Consumer<SortedTables.View> beginning = view -> RangeReader.touchBeginning(range, view);
+        beginnings.add(beginning);
+        return () -> beginnings.remove(beginning);
     }
 
     /** See {@link Engine#enableChecksums}. */
@@ -104,7 +122,7 @@ final class BackgroundReader {
     @SuppressWarnings("unchecked") // each scan type declares its result type
     private <P> @Nullable P readPage(
             TableScan<P> scan, SideTableReader.UnreadableHintListener onCorruptHint) {
-        RangeReader ranges = new RangeReader(tables, buffers);
+        RangeReader ranges = new RangeReader(tables, buffers, beginnings::poll);
         return switch (scan) {
             case ScrubScan step -> (P) scrubber.run(step);
             case Listing listing -> (P) ranges.keys(listing);

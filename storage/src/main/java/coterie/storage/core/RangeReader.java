@@ -22,8 +22,14 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a page of a bucket's keys in key order, for range reads and listings. */
-record RangeReader(Tables tables, WriteBuffers buffers) {
+/**
+ * Reads a page of a bucket's keys in key order, for range reads and listings.
+ *
+ * @param queuedReads the beginnings of the range reads that wait for this thread
+ */
+record RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedReads) {
+    /** After about this much, a scan loads ahead by itself. */
+    private static final int BEGINNING_BYTES = 16 << 10;
 
     /**
      * A row as a scan sees it.
@@ -170,7 +176,7 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
      * The keys of one collection share a hash, so they are already sorted in their table. Other
      * ranges go through the listing index, with a lookup for each key.
      */
-    private static boolean isOneCollection(RangeScan<?> scan) {
+    static boolean isOneCollection(RangeScan<?> scan) {
         return Key.isWithinOneCollection(scan.keys().bucket(), scan.keys().prefix());
     }
 
@@ -187,7 +193,7 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
                 buffers.deletedRuns().open(table, lower, upper, generation)) {
             OverlayStack overlays = overlaysFor(scan);
             RangePageBuilder<V> page = new RangePageBuilder<>(scan, cache, keyOf);
-            try (ReadView view = tables.scanView().open();
+            try (ReadView view = openView();
                     MergingCursor cursor =
                             new MergingCursor(
                                     overlays,
@@ -235,6 +241,38 @@ record RangeReader(Tables tables, WriteBuffers buffers) {
                 }
             }
             return page.build(false);
+        }
+    }
+
+    private ReadView openView() {
+        ReadView view = tables.scanView().open();
+        view.expect(queuedReads);
+        return view;
+    }
+
+    /** Touches the first rows that a scan within one collection needs. */
+    static void touchBeginning(RangeScan<?> scan, SortedTables.View view) {
+        ShardTable table =
+                scan instanceof RangeScan.OfRecords ? ShardTable.RECORDS : ShardTable.REGISTERS;
+        KeyRange keys = scan.keys();
+        byte[] prefix = rowPrefix(keys, false);
+        byte[] lower = concat(prefix, keys.lowerBound());
+        byte[] upper = concat(prefix, keys.upperBound());
+        try (SortedTables.Cursor cursor = view.cursor(table)) {
+            boolean hasRow = keys.reverse() ? cursor.seekBefore(upper) : cursor.seek(lower);
+            long bytes = 0;
+            for (int rows = 0; hasRow && bytes < BEGINNING_BYTES; rows++) {
+                byte[] row = RowKeys.copyOf(cursor.key());
+                if (Arrays.compareUnsigned(row, lower) < 0
+                        || Arrays.compareUnsigned(row, upper) >= 0) {
+                    return;
+                }
+                UpcomingReads.row(table, row).accept(view);
+                bytes += row.length + cursor.value().remaining();
+                hasRow =
+                        rows < scan.maxRows()
+                                && (keys.reverse() ? cursor.previous() : cursor.next());
+            }
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,11 @@ public final class ChangeIndex {
     private final long runId;
     private final Map<String, Boolean> hasFeedByBucket = new HashMap<>();
     private boolean isRunRecorded;
+
+    /** Learns which keys a step is about to index, so that their pages can load together. */
+    public interface UpcomingKeys {
+        void expect(Stream<Key> keys, boolean areStrong);
+    }
 
     /**
      * @param rows the current rows, including all earlier changes
@@ -142,7 +148,7 @@ public final class ChangeIndex {
      * Runs one step of building or removing a bucket's index, and returns whether the work is
      * complete.
      */
-    public boolean apply(ChangeIndexStep step) {
+    public boolean apply(ChangeIndexStep step, UpcomingKeys upcoming) {
         hasFeedByBucket.remove(step.bucket());
         if (step.feedId() == 0) {
             return clear(step.bucket());
@@ -153,7 +159,7 @@ public final class ChangeIndex {
         } else if (indexState.isComplete(partitioner)) {
             return true;
         }
-        indexState = backfill(step, indexState);
+        indexState = backfill(step, indexState, upcoming);
         put(step.bucket(), indexState);
         return indexState.isComplete(partitioner);
     }
@@ -167,7 +173,7 @@ public final class ChangeIndex {
     }
 
     private ChangeIndexRows.IndexState backfill(
-            ChangeIndexStep step, ChangeIndexRows.IndexState from) {
+            ChangeIndexStep step, ChangeIndexRows.IndexState from, UpcomingKeys upcoming) {
         ChangeIndexRows.IndexState indexState = from;
         long bytes = 0;
         for (int remainingRows = ChangeIndexStep.MAX_ROWS;
@@ -182,6 +188,11 @@ public final class ChangeIndex {
                             prefix,
                             RowKeys.listing(partition, step.bucket(), indexState.after()),
                             remainingRows);
+            upcoming.expect(
+                    listingKeys.stream()
+                            .map(row -> Arrays.copyOfRange(row, prefix.length, row.length))
+                            .map(key -> Key.of(step.bucket(), key)),
+                    isStrong);
             for (byte[] row : listingKeys) {
                 if (bytes >= MAX_STEP_BYTES) {
                     return indexState;

@@ -76,7 +76,7 @@ public final class ChangeIndexRows {
         return out.toBytes();
     }
 
-    static byte[] byKey(Key key, boolean isStrong) {
+    public static byte[] byKey(Key key, boolean isStrong) {
         Output out = prefix(BY_KEY, key.bucket());
         out.u8(isStrong ? 1 : 0);
         out.bytes(key.bytes());

@@ -12,6 +12,7 @@ import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
 import coterie.storage.RegisterRowProbe;
 import coterie.storage.RegisterRowScan;
+import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterRows;
 import coterie.storage.RegisterUpdateListener;
 import coterie.storage.UpdateOutcome;
@@ -157,7 +158,7 @@ class RegisterRowModelTest {
             shard.engine()
                     .updateRegisters(
                             partition,
-                            new RegisterRowProbe.FunctionUpdate<>(update, text.length(), false),
+                            RegisterRowUpdate.of(text.length(), false, update),
                             new VerifyingListener(before, updateNumber));
         }
 

@@ -6,18 +6,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
+import coterie.storage.ChangeIndexStep;
 import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
 import coterie.storage.Page;
 import coterie.storage.RangeScan;
+import coterie.storage.RegisterRow;
+import coterie.storage.RegisterRowUpdate;
+import coterie.storage.RegisterUpdateListener;
 import coterie.storage.Scan;
 import coterie.storage.ScrubScan;
 import coterie.storage.ShardTable;
+import coterie.storage.Stamp;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -163,6 +169,11 @@ class ColdDataTest {
     }
 
     private int readRange(Key sample, String prefix, boolean reverse, int limit) {
+        return store.scan(rangeScan(sample, prefix, reverse, limit)).entries().size();
+    }
+
+    private static RangeScan.OfRecords rangeScan(
+            Key sample, String prefix, boolean reverse, int limit) {
         KeyRange range =
                 new KeyRange(
                         sample.bucket(),
@@ -171,9 +182,7 @@ class ColdDataTest {
                         null,
                         null,
                         reverse);
-        return store.scan(new RangeScan.OfRecords(range, limit, 16 << 20, DeletedRun.UNLIMITED))
-                .entries()
-                .size();
+        return new RangeScan.OfRecords(range, limit, 16 << 20, DeletedRun.UNLIMITED);
     }
 
     @ParameterizedTest
@@ -228,5 +237,114 @@ class ColdDataTest {
         disk = evict();
         store.flush();
         assertLoadsTogether(disk, 8);
+    }
+
+    private void updateRegisters(int count, String suffix, boolean removes) {
+        for (int from = 0; from < count; from += 500) {
+            store.writerPermits.acquireUninterruptibly();
+            List<CompletableFuture<Boolean>> outcomes =
+                    IntStream.range(from, Math.min(count, from + 500))
+                            .mapToObj(i -> updateRegister(scattered(suffix, i), removes))
+                            .toList();
+            store.writerPermits.release();
+            assertThat(outcomes).allMatch(CompletableFuture::join);
+        }
+    }
+
+    /** Consecutive numbers are far apart in the indexes, whose long rows fill many pages. */
+    private static Key scattered(String suffix, int number) {
+        return LmdbTestStore.key(Integer.reverse(number) + suffix + "-".repeat(300));
+    }
+
+    private CompletableFuture<Boolean> updateRegister(Key key, boolean removes) {
+        RegisterRowUpdate<Boolean> update =
+                RegisterRowUpdate.of(rows -> {
+                    if (removes) {
+                        rows.remove(key);
+                    } else if (rows.get(key) instanceof RegisterRow.Missing) {
+                        rows.put(key, new byte[500], true);
+                    } else {
+                        rows.replace(key, new byte[600]);
+                    }
+                    return true;
+                });
+        CompletableFuture<Boolean> outcome = new CompletableFuture<>();
+        store.engine.updateRegisters(
+                PARTITIONER.of(key),
+                removes ? update.removing(List.of(key)) : update.reading(List.of(key)),
+                listenerOf(outcome));
+        return outcome;
+    }
+
+    private static RegisterUpdateListener<Boolean> listenerOf(CompletableFuture<Boolean> outcome) {
+        return RegisterUpdateListener.of(outcome::complete, () -> outcome.cancel(false));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000, new, false", "10000, new, false", "10000, old, false", "10000, old, true"})
+    void updatesOfStrongKeysLoadTheirPagesTogether(int keys, String suffix, boolean removes) {
+        updateRegisters(keys, "old", false);
+        store.flush();
+        ColdDisk disk = evict();
+
+        updateRegisters(keys / 20, suffix, removes);
+
+        assertLoadsTogether(disk, 32);
+    }
+
+    private boolean buildFeedStep() {
+        CompletableFuture<Boolean> isComplete = new CompletableFuture<>();
+        store.engine.buildChangeIndex(
+                new ChangeIndexStep("shop", 1, _ -> Stamp.NONE), listenerOf(isComplete));
+        return isComplete.join();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1_000, 10_000})
+    void feedIsBuiltAndKeptWithoutAWaitForEachKey(int keys) {
+        write(keys, i -> scattered("", i), 1_000);
+        store.flush();
+        ColdDisk disk = evict();
+
+        while (!buildFeedStep()) {}
+        assertLoadsTogether(disk, 8);
+
+        store.flush();
+        disk = evict();
+        write(keys / 20, i -> scattered("", i), 1_000);
+        assertLoadsTogether(disk, 32);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"50, false", "500, false", "500, true"})
+    void shortRangeReadsOfManyClientsLoadTheirPagesTogether(int collections, boolean reverse) {
+        IntFunction<Key> keys =
+                i ->
+                        Key.of(
+                                "shop" + Key.COLLECTIONS_SUFFIX,
+                                (i % collections + "/" + i).getBytes(UTF_8));
+        write(20 * collections, keys, 1_000);
+        store.flush();
+        ColdDisk disk = evict();
+        List<CompletableFuture<Integer>> sizes = new ArrayList<>();
+
+        // The first read waits for its view until all are queued.
+        store.shard
+                .tables()
+                .withAllViewsLocked(() -> {
+                    for (int i = 0; i < collections; i++) {
+                        CompletableFuture<Integer> size = new CompletableFuture<>();
+                        store.engine.scan(
+                                rangeScan(keys.apply(i), i + "/", reverse, 5),
+                                page -> size.complete(page.entries().size()));
+                        sizes.add(size);
+                    }
+                });
+
+        assertThat(sizes).map(CompletableFuture::join).containsOnly(5);
+        assertLoadsTogether(disk, 8);
+        assertThat(disk.pagesRead())
+                .as("far less than the whole collections")
+                .isLessThan(6 * collections);
     }
 }
