@@ -267,6 +267,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void send(Target target) {
+        if (!target.isPrimary()) {
+            shard().trust().onFallbackUsed(target.node());
+        }
         if (payload != null && !hasEnded()) {
             round.setState(target, ReplicaState.PENDING);
             boolean isOtherPrimary = target.isPrimary() && !target.node().equals(shard().self());

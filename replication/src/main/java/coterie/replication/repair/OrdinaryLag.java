@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * <p>Hints and pending repairs record most of them. But a coordinator responds before all replicas
  * do, and may stop before it stores their hints. So after a start or a ring change, its peers lag
  * until they have been compared. It may also lose the hints with its disk, so the same holds for
- * the other regions when a member of this region returns.
+ * the other regions when a member of this region returns, and for all peers when a fallback does.
  */
 public final class OrdinaryLag {
 
@@ -41,7 +41,9 @@ public final class OrdinaryLag {
     }
 
     public void onMemberReachable(NodeId member) {
-        if (!shard.placement().isInOtherRegion(member)) {
+        if (shard.trust().takeFallbackUse(member)) {
+            requireComparison();
+        } else if (!shard.placement().isInOtherRegion(member)) {
             antiEntropy.pairs().stream()
                     .filter(pair -> shard.placement().isInOtherRegion(pair.peer()))
                     .forEach(pair -> requireComparison(pair, 0));

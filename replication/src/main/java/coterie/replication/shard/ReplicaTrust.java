@@ -52,6 +52,9 @@ public final class ReplicaTrust {
     /** Partitions whose comparisons with the current ring's replicas are not recorded yet. */
     private final Set<PartitionId> toReschedule = new TreeSet<>();
 
+    /** The members that hold, or have held, hints of this shard's writes. */
+    private final Set<NodeId> usedFallbacks = new TreeSet<>();
+
     private Runnable onComparisonsDue = () -> {};
     private volatile boolean hasPeers;
     private volatile List<PartitionId> lostPartitions = List.of();
@@ -231,6 +234,15 @@ public final class ReplicaTrust {
                 () -> {});
     }
 
+    public void onFallbackUsed(NodeId member) {
+        usedFallbacks.add(member);
+    }
+
+    /** Returns whether the member has been a fallback since the last call. */
+    public boolean takeFallbackUse(NodeId member) {
+        return usedFallbacks.remove(member);
+    }
+
     /** Makes one attempt, because the caller keeps the hint until it succeeds. */
     public void beforeDroppingHint(NodeId peer, Key key, Runnable onDurable) {
         table.apply(
@@ -278,6 +290,7 @@ public final class ReplicaTrust {
      * Every comparison is repeated, because an uncompared peer may give its data to a compared one.
      */
     public void onRingChanged() {
+        usedFallbacks.removeIf(member -> !rings.topology().hasMember(member));
         toReschedule.clear();
         comparisons().forEach(row -> toReschedule.add(row.partition()));
         publish();

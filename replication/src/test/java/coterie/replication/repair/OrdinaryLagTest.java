@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
 import coterie.replication.api.Lag;
+import coterie.replication.api.PutRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
@@ -13,6 +14,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
+import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
@@ -22,6 +24,7 @@ import coterie.storage.PendingRepairChange;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StoreHint;
+import coterie.storage.version.Content;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -129,6 +132,47 @@ class OrdinaryLagTest {
         startRound();
         cluster.advanceMillis(100);
         assertThat(lags()).isEmpty();
+    }
+
+    @Test
+    void writeReachesItsPrimaryAlthoughTheFallbackHasLostTheHint() {
+        cluster = start(ScriptedCluster.ringOf(4, 1));
+        List<String> nodes =
+                ScriptedCluster.primaries(cluster.membership().ring(), KEY, 4).stream()
+                        .map(NodeId::value)
+                        .toList();
+        assertThat(nodes.getFirst()).isEqualTo("n1");
+        String primary = nodes.get(2);
+        String fallback = nodes.get(3);
+        cluster.isolate(primary);
+        cluster.advanceMillis(100);
+        cluster.node("n1")
+                .ordinaryKeys()
+                .put(
+                        new PutRequest(
+                                KEY,
+                                new Content("a/b", new byte[1]),
+                                null,
+                                null,
+                                null,
+                                null,
+                                1_000_000_000L),
+                        _ -> {});
+        cluster.advanceMillis(2_000);
+        assertThat(cluster.engine(fallback).hintBacklogs()).hasSize(1);
+
+        cluster.crash(fallback);
+        cluster.wipe(fallback);
+        cluster.start(fallback);
+        cluster.advanceMillis(5_000);
+
+        assertLagging(Lag.Kind.ORDINARY, primary);
+        cluster.reconnect(primary);
+        assertLagEnds();
+        assertThat(cluster.hasRecord(id(primary), KEY)).isTrue();
+
+        cluster.node("n1").peerListener().onConnected(id(fallback));
+        assertThat(lags()).as("the comparison has covered all its hints").isEmpty();
     }
 
     @Test
