@@ -148,6 +148,10 @@ final class PlainLosses {
         return !damages.isEmpty();
     }
 
+    boolean predatesUpgrade(Key key) {
+        return destroyedBeforeUpgrade.contains(key);
+    }
+
     boolean mustBeReported(Key key) {
         return destroyed.contains(key);
     }

@@ -147,7 +147,15 @@ final class PlainOracle {
         lastWrittenKey = intent.key();
         switch (intent.kind()) {
             case PUT, OVERWRITE, DELETE -> losses.onReplaced(intent.key());
-            case TOUCH, ADD, REMOVE -> {}
+            case ADD, REMOVE -> {
+                // A new replica can begin the map while the only ones that know of its loss are
+                // down.
+                if (isPartial
+                        && !losses.areDamagedReplicasBack(intent.key(), request.startNanos())) {
+                    losses.onReplaced(intent.key());
+                }
+            }
+            case TOUCH -> {}
         }
         model(intent.key(), request)
                 .add(
@@ -214,9 +222,9 @@ final class PlainOracle {
                                         .allMatch(read ->
                                                 write.settings.stream()
                                                         .allMatch(read::readsOverlap));
-        // A sloppy read need not wait for a damaged replica.
+        // A sloppy read need not wait for a damaged replica. Before the upgrade, only that knew.
         if (found.isAbsent()
-                && (!isSloppy
+                && (!(isSloppy || losses.predatesUpgrade(key))
                         || (!usedFallback
                                 && !request.isOutdated()
                                 && losses.areDamagedReplicasBack(key, request.startNanos())))) {
