@@ -319,11 +319,14 @@ final class PlainOracle {
 
     /**
      * A destroyed key needs no report if a message in flight has restored it. While a member that
-     * may have a copy is down, it is enough that its reads fail.
+     * may have a copy is down, it is enough that its reads fail, which they may do before any
+     * reply.
      */
     void checkRestored(Key key, Object outcome) {
         if (outcome instanceof Failure.QuorumNotMet failure
-                && failure.mayHaveLostData()
+                && (failure.mayHaveLostData()
+                        || failure.replicas().stream()
+                                .anyMatch(report -> report.state() == Failure.ReplicaState.PENDING))
                 && timeline.metadata().membership().states().keySet().stream()
                         .anyMatch(member -> cluster.machine(member).process() == null)) {
             return;
