@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,31 +73,38 @@ final class ChecksumUpdate {
             for (int done = 0; done < sorted.size(); ) {
                 if (done >= announced) {
                     announced = Math.min(sorted.size(), done + UpcomingReads.STEP);
-                    view.expect(
-                            UpcomingReads.of(
-                                    sorted.subList(done, announced)::stream, this::readsFor));
+                    view.expect(readsFor(sorted, done, announced));
                 }
                 done += rewriteBlock(view, rows, sorted.subList(done, sorted.size()));
             }
         }
     }
 
-    private Consumer<SortedTables.View> readsFor(RowChange change) {
-        return view -> rehearse(view, change);
+    private UpcomingReads readsFor(List<RowChange> sorted, int from, int to) {
+        return UpcomingReads.of(
+                () -> IntStream.range(from, to).boxed(),
+                i -> view -> rehearse(view, sorted.subList(i, sorted.size())));
     }
 
-    /** Reads what {@link #rewriteBlock} would for this change alone. */
-    private void rehearse(SortedTables.View view, RowChange change) {
+    /** Reads what {@link #rewriteBlock} would for the first change. */
+    private void rehearse(SortedTables.View view, List<RowChange> remaining) {
+        RowChange change = remaining.getFirst();
         ChecksumBlock block = ChecksumBlock.read(view, table, change.key());
         if (block.isPending() || change.isRemoved() || block.indexOf(change.key()) >= 0) {
             return;
         }
         try (SortedTables.Cursor rows = view.cursor(table)) {
             var _ = block.countBelow(change.key(), rows);
-            if (block.size() == ChecksumBlock.MAX_ENTRIES) {
+            long added =
+                    remaining.stream()
+                            .limit(ChecksumBlock.MAX_ENTRIES)
+                            .takeWhile(next -> block.contains(next.key()))
+                            .filter(next -> !next.isRemoved() && block.indexOf(next.key()) < 0)
+                            .count();
+            if (block.size() + added > ChecksumBlock.MAX_ENTRIES) {
                 // The split needs the keys of the first half.
                 boolean hasRow = rows.seek(KeyRange.successor(block.after()));
-                for (int i = 0; hasRow && i <= block.size() / 2; i++) {
+                for (int i = 0; hasRow && i <= (block.size() + added) / 2; i++) {
                     hasRow = rows.next();
                 }
             }

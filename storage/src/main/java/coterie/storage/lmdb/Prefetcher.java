@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class Prefetcher {
 
     /** How many of a shard's reads may wait for the disk at once. */
-    static final int THREADS = 8;
+    static final int THREADS = 32;
 
     /** Further reads that need the disk get no response, as if the node were down. */
     static final int MAX_QUEUED_READS = 16_384;

@@ -379,11 +379,6 @@ final class TreeCursor implements SortedTables.Cursor {
             require(keyEnd() + length <= page.limit());
             return page.slice(keyEnd(), length);
         }
-        if (lastStep != 0 && readAhead != null) {
-            readAhead.onLargeValue(
-                    this, Math.ceilDiv(HEADER_BYTES + length, pages.pageBytes()), lastStep);
-            lastStep = 0;
-        }
         return overflowPages(length).slice(HEADER_BYTES, length);
     }
 
@@ -410,6 +405,11 @@ final class TreeCursor implements SortedTables.Cursor {
      * header cannot be repaired in place.
      */
     private ByteBuffer overflowPages(int valueBytes) {
+        if (lastStep != 0 && readAhead != null) {
+            readAhead.onLargeValue(
+                    this, Math.ceilDiv(HEADER_BYTES + valueBytes, pages.pageBytes()), lastStep);
+            lastStep = 0;
+        }
         long first = firstOverflowPage();
         ByteBuffer bytes = read(first, HEADER_BYTES + valueBytes);
         LmdbPage.requireHeader(first, bytes, LmdbPage.OVERFLOW);

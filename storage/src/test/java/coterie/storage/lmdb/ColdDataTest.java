@@ -239,6 +239,41 @@ class ColdDataTest {
         assertLoadsTogether(disk, 8);
     }
 
+    /** Few blocks of checksums are exactly full, so most need several new keys to split. */
+    @ParameterizedTest
+    @ValueSource(ints = {2_000, 20_000})
+    void flushLoadsThePagesForSplitsOfChecksumBlocksTogether(int keys) {
+        load(keys, 1_000);
+        write(keys / 10, i -> LmdbTestStore.key("new" + i), 1_000);
+        ColdDisk disk = evict();
+
+        store.flush();
+
+        assertLoadsTogether(disk, 16);
+    }
+
+    /**
+     * A full checkpoint of the Merkle trees does this to the previous one, while writes may wait.
+     */
+    @ParameterizedTest
+    @ValueSource(ints = {200, 2_000})
+    void clearingATableOfLargeRowsLoadsAhead(int rows, @TempDir Path other) throws IOException {
+        try (LmdbTables tables = LmdbTables.open(other, StorageSettings.defaults(1))) {
+            tables.commit(transaction -> {
+                for (int i = 0; i < rows; i++) {
+                    transaction.putOrRemove(
+                            ShardTable.TREES, ("r" + i).getBytes(UTF_8), new byte[4_000]);
+                }
+            });
+            ColdDisk disk = new ColdDisk();
+            tables.replacePageCaches(disk);
+
+            tables.commit(transaction -> transaction.clear(ShardTable.TREES));
+
+            assertLoadsTogether(disk, 16);
+        }
+    }
+
     private void updateRegisters(int count, String suffix, boolean removes) {
         for (int from = 0; from < count; from += 500) {
             store.writerPermits.acquireUninterruptibly();
