@@ -8,18 +8,25 @@ import coterie.benchmarks.load.AdminProbe;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.ProcessCluster;
+import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantSummary;
+import coterie.benchmarks.peers.Cassandra;
+import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.Files;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 
 /**
@@ -39,23 +46,36 @@ final class ColdDataExperiment {
 
     /** A small heap makes flushes frequent. It is committed at once, as the limit requires. */
     private static final List<String> SMALL_HEAP =
-            List.of("env", "COTERIE_JAVA_OPTS=-Xms256m -Xmx256m -XX:+AlwaysPreTouch");
+            List.of("-Xms256m", "-Xmx256m", "-XX:+AlwaysPreTouch");
+
+    /** This makes the disk too slow for the clients' writes. */
+    private static final int SLOWDOWN = 10;
 
     private record Setup(String name, List<String> launcher, Duration readDelay) {}
 
+    private interface Measurement {
+        void run(Run run) throws IOException, InterruptedException;
+    }
+
     private final Testbed testbed;
     private final List<Setup> setups = new ArrayList<>();
+    private final Cassandra cassandra;
     private final int keys;
     private final List<String> notes = new ArrayList<>();
     private final List<VariantSummary> rows = new ArrayList<>();
 
     /** For each kind of work, the result of each setup. */
-    private final Map<String, List<String>> cells = new LinkedHashMap<>();
+    private final Map<String, Map<String, String>> cells = new LinkedHashMap<>();
+
+    private final ResultTable<Map.Entry<String, Map<String, String>>> table =
+            new ResultTable<Map.Entry<String, Map<String, String>>>().column("", Map.Entry::getKey);
+    private long cacheBytes;
 
     /**
      * @param baseline the command that runs another build, or an empty list
      */
-    ColdDataExperiment(Testbed testbed, List<String> baseline) {
+    ColdDataExperiment(Testbed testbed, List<String> baseline, Cassandra cassandra) {
+        this.cassandra = cassandra;
         this.testbed = testbed;
         this.keys = 2 * testbed.size().maxKeys();
         setups.add(new Setup("instant reads", testbed.launcher(), Duration.ZERO));
@@ -76,11 +96,16 @@ final class ColdDataExperiment {
             return new ExperimentResult(
                     "cold", title, List.of("not measured: " + e.getMessage()), List.of());
         }
-        ResultTable<Map.Entry<String, List<String>>> table =
-                new ResultTable<Map.Entry<String, List<String>>>().column("", Map.Entry::getKey);
         for (Setup setup : setups) {
-            measure(setup);
-            table.column(setup.name(), row -> row.getValue().get(setups.indexOf(setup)));
+            measure(setup, Run::measureCoterie);
+        }
+        String installCommand = cassandra.installCommandIfMissing();
+        if (installCommand == null) {
+            measure(
+                    new Setup("Cassandra, reads of 1 ms", List.of(), READ_DELAY),
+                    Run::measureCassandra);
+        } else {
+            notes.add("Cassandra: not installed (`" + installCommand + "`)");
         }
         StringWriter text = new StringWriter();
         table.printMarkdown(cells.entrySet(), new PrintWriter(text, true));
@@ -88,40 +113,32 @@ final class ColdDataExperiment {
                 "cold", title, notes, rows, Optional.empty(), Optional.of(text.toString()));
     }
 
-    private void measure(Setup setup) throws IOException, InterruptedException {
+    private void measure(Setup setup, Measurement measurement)
+            throws IOException, InterruptedException {
+        table.column(setup.name(), row -> row.getValue().getOrDefault(setup.name(), "-"));
+        List<String> launcher =
+                concat(
+                        List.of("env", "COTERIE_JAVA_OPTS=" + String.join(" ", SMALL_HEAP)),
+                        setup.launcher());
         try (MemoryLimit limit = MemoryLimit.create();
                 ProcessCluster cluster =
-                        new ProcessCluster(
-                                concat(
-                                        limit.commandPrefix(),
-                                        concat(SMALL_HEAP, setup.launcher())));
+                        new ProcessCluster(concat(limit.commandPrefix(), launcher));
                 SlowDisk disk = SlowDisk.mount(cluster.directory(), cluster.directory(0))) {
             try {
-                cluster.startServe(1, List.of("--storage.shards=1"));
-                cluster.setBucketProperties(BUCKET, "{\"conflict\":\"last-write-wins\"}");
-                Run run = new Run(setup, cluster, disk);
-                Testbed.Case reads = run.load("Reads", Mix.C, keys).preload();
-                testbed.warmUp(reads.with(testbed.uniformClosedLoop("warm-up", Mix.A, 1, 1)));
-                long storeBytes = Files.size(cluster.directory(0).resolve("shard-0/data.mdb"));
-                limit.set(
-                        limit.unreclaimableBytes()
-                                + Math.max(MIN_CACHE_BYTES, storeBytes / STORE_TO_CACHE_RATIO));
-                notes.add(
-                        format(
-                                "%s: %,d MiB of data, %,d MiB of page cache",
-                                setup.name(), storeBytes >> 20, limit.pageCacheBytes() >> 20));
-                disk.setReadDelay(setup.readDelay());
-
-                run.measureRequests(reads, 3);
-                run.measureBackupAndScrub();
-                run.measureRequests(run.load("Overwrites", Mix.W, keys), 10);
-                run.measureRequests(run.load("New keys", Mix.W, NEW_KEY_FACTOR * keys), 10);
-                run.measureJoinAndRefill();
+                measurement.run(new Run(setup, cluster, disk, limit));
             } finally {
                 // The disk can be unmounted only afterwards.
                 cluster.processes().forEach(node -> node.destroyForcibly().onExit().join());
             }
         }
+    }
+
+    /** A file that a compaction deletes meanwhile counts as empty. */
+    private static long sizeOf(File file) {
+        File[] children = file.listFiles();
+        return children == null
+                ? file.length()
+                : Stream.of(children).mapToLong(ColdDataExperiment::sizeOf).sum();
     }
 
     private static List<String> concat(List<String> first, List<String> second) {
@@ -133,22 +150,76 @@ final class ColdDataExperiment {
         private final Setup setup;
         private final ProcessCluster cluster;
         private final SlowDisk disk;
+        private final MemoryLimit limit;
         private long startNanos;
         private double startReadSeconds;
 
-        Run(Setup setup, ProcessCluster cluster, SlowDisk disk) {
+        Run(Setup setup, ProcessCluster cluster, SlowDisk disk, MemoryLimit limit) {
             this.setup = setup;
             this.cluster = cluster;
             this.disk = disk;
+            this.limit = limit;
         }
 
-        Testbed.Case load(String name, Mix mix, int keyCount) {
+        void measureCoterie() throws IOException, InterruptedException {
+            cluster.startServe(1, List.of("--storage.shards=1"));
+            cluster.setBucketProperties(BUCKET, "{\"conflict\":\"last-write-wins\"}");
+            SystemUnderTest node = cluster.allNodes();
+            measureReads(node, cluster.directory(0).resolve("shard-0/data.mdb"));
+            measureBackupAndScrub(node);
+            measureWrites(node);
+            measureJoinAndRefill();
+        }
+
+        void measureCassandra() throws IOException, InterruptedException {
+            SystemUnderTest node =
+                    cassandra.startOne(
+                            cluster, limit.commandPrefix(), SMALL_HEAP, cluster.directory(0));
+            measureReads(node, cluster.directory(0).resolve("data"));
+            measureWrites(node);
+        }
+
+        /** Loads the keys first. Every store gets the page cache that the first one got. */
+        private void measureReads(SystemUnderTest node, Path files)
+                throws IOException, InterruptedException {
+            Testbed.Case reads = load(node, "Reads", Mix.C, keys).preload();
+            testbed.warmUp(reads.with(testbed.uniformClosedLoop("warm-up", Mix.A, 1, 1)));
+            long storeBytes = sizeOf(files.toFile());
+            if (cacheBytes == 0) {
+                cacheBytes = Math.max(MIN_CACHE_BYTES, storeBytes / STORE_TO_CACHE_RATIO);
+            }
+            limit.set(limit.unreclaimableBytes() + cacheBytes);
+            notes.add(
+                    format(
+                            "%s: %,d MiB of data, %,d MiB of page cache",
+                            setup.name(), storeBytes >> 20, limit.pageCacheBytes() >> 20));
+            disk.setReadDelay(setup.readDelay());
+            measureRequests(reads, 3);
+        }
+
+        private void measureWrites(SystemUnderTest node) throws IOException, InterruptedException {
+            measureRequests(load(node, "Overwrites", Mix.W, keys), 10);
+            measureRequests(load(node, "New keys", Mix.W, NEW_KEY_FACTOR * keys), 10);
+            if (setup.readDelay().isPositive()) {
+                disk.setReadDelay(setup.readDelay().multipliedBy(SLOWDOWN));
+                // Another number of keys makes the same seed draw others.
+                measureRequests(
+                        load(
+                                node,
+                                "New keys, reads 10 times slower",
+                                Mix.W,
+                                (NEW_KEY_FACTOR + 1) * keys + 1),
+                        20);
+                disk.setReadDelay(setup.readDelay());
+            }
+        }
+
+        private Testbed.Case load(SystemUnderTest node, String name, Mix mix, int keyCount) {
             Variant variant = testbed.uniformClosedLoop(name, mix, 1, 1);
-            return testbed.newCase(
-                    cluster.allNodes(), BUCKET, keyCount, Testbed.VALUE_BYTES, variant);
+            return testbed.newCase(node, BUCKET, keyCount, Testbed.VALUE_BYTES, variant);
         }
 
-        void measureRequests(Testbed.Case load, int periods)
+        private void measureRequests(Testbed.Case load, int periods)
                 throws IOException, InterruptedException {
             begin();
             VariantSummary measured =
@@ -158,18 +229,44 @@ final class ColdDataExperiment {
                     measured.failureCount() == 0
                             ? ""
                             : format(", %,d failed", measured.failureCount());
-            record(load.name(), format("%,.0f/s%s", measured.perSecond(), failures));
+            double slowestSeconds =
+                    measured.median(run -> run.stats().latencies().getMaxValue() / 1e9);
+            record(
+                    load.name(),
+                    format(
+                            "%,.0f/s, slowest %.2f s%s",
+                            measured.perSecond(), slowestSeconds, failures));
             VariantSummary row = new VariantSummary(load.name() + ", " + setup.name(), 0);
             measured.results().forEach(row::add);
             rows.add(row);
         }
 
-        void measureBackupAndScrub() throws IOException, InterruptedException {
-            String url = "--url=http://" + cluster.allNodes().endpoints().getFirst();
+        private void measureBackupAndScrub(SystemUnderTest node)
+                throws IOException, InterruptedException {
+            String url = "--url=http://" + node.endpoints().getFirst();
             String file = cluster.directory().resolve("backup").toString();
             begin();
             var _ = MeasuredCommand.run(concat(setup.launcher(), List.of("backup", file, url)));
             recordTime("Backup");
+
+            Process backup =
+                    new ProcessBuilder(concat(setup.launcher(), List.of("backup", "-", url)))
+                            .redirectError(Redirect.DISCARD)
+                            .start();
+            try (InputStream copy = backup.getInputStream()) {
+                if (copy.read() < 0) {
+                    throw new IOException("the second backup did not begin");
+                }
+                Thread.ofPlatform()
+                        .daemon()
+                        .start(
+                                new FutureTask<>(
+                                        () -> copy.transferTo(OutputStream.nullOutputStream())));
+                measureRequests(load(node, "Reads during a backup", Mix.C, keys), 2);
+            } finally {
+                backup.destroyForcibly().waitFor();
+            }
+
             begin();
             var _ = MeasuredCommand.run(concat(setup.launcher(), List.of("scrub", url)));
             recordTime("Scrub");
@@ -179,7 +276,7 @@ final class ColdDataExperiment {
          * The node is the source of both, and the other has enough memory. They are rates, because
          * each setup has stored another number of new keys.
          */
-        void measureJoinAndRefill() throws IOException, InterruptedException {
+        private void measureJoinAndRefill() throws IOException, InterruptedException {
             begin();
             Endpoint other = cluster.joinWith(setup.launcher());
             try (AdminProbe probe =
@@ -197,7 +294,9 @@ final class ColdDataExperiment {
             }
         }
 
-        private void begin() {
+        private void begin() throws IOException {
+            // The process grows, which would otherwise shrink its page cache.
+            limit.set(limit.unreclaimableBytes() + cacheBytes);
             startNanos = System.nanoTime();
             startReadSeconds = disk.readSeconds();
         }
@@ -216,7 +315,7 @@ final class ColdDataExperiment {
                             "%s (%.1f)",
                             result, (disk.readSeconds() - startReadSeconds) / seconds());
             testbed.progress().println(setup.name() + ": " + work + ": " + cell);
-            cells.computeIfAbsent(work, _ -> new ArrayList<>()).add(cell);
+            cells.computeIfAbsent(work, _ -> new LinkedHashMap<>()).put(setup.name(), cell);
         }
     }
 }

@@ -96,6 +96,7 @@ public final class EndToEndCommand extends BenchmarkCommand {
                             + " are compared, and other parts run only if --only names them.")
     private List<String> baseline = List.of();
 
+    @Mixin private final CassandraOptions cassandra = new CassandraOptions();
     @Mixin private final SickNodeOptions sickNode = new SickNodeOptions();
     @Mixin private final TestbedOptions options = new TestbedOptions();
     @Mixin private final TableOptions tables = new TableOptions();
@@ -154,7 +155,8 @@ public final class EndToEndCommand extends BenchmarkCommand {
                     new KeyCountExperiment(testbed, isSingleNode ? 1 : Testbed.NODES, isStrong)
                             .measure());
             if (!isStrong) {
-                sections.add(new ColdDataExperiment(testbed, baseline).measure());
+                sections.add(
+                        new ColdDataExperiment(testbed, baseline, cassandra.create()).measure());
             }
         }
         if (isSelected(Experiment.curve)

@@ -86,15 +86,17 @@ final class MemoryLimit implements AutoCloseable {
         Files.writeString(limitFile(), isCgroupV2 ? "max" : "-1");
     }
 
-    /** Returns the anonymous and shared memory of the group's processes. */
+    /** Returns the anonymous, shared and locked memory of the group's processes. */
     long unreclaimableBytes() throws IOException {
-        return isCgroupV2 ? stat("anon") + stat("shmem") : stat("total_rss") + stat("total_shmem");
+        return total("active_anon") + total("inactive_anon") + total("unevictable");
     }
 
     long pageCacheBytes() throws IOException {
-        return isCgroupV2
-                ? stat("file") - stat("shmem")
-                : stat("total_cache") - stat("total_shmem");
+        return total("active_file") + total("inactive_file");
+    }
+
+    private long total(String name) throws IOException {
+        return stat(isCgroupV2 ? name : "total_" + name);
     }
 
     private long stat(String name) throws IOException {

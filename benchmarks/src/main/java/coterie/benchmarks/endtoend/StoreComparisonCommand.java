@@ -8,12 +8,10 @@ import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.load.JvmFlags;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.SystemUnderTest;
-import coterie.benchmarks.peers.Cassandra;
 import coterie.benchmarks.peers.Etcd;
 import coterie.benchmarks.peers.ExternalStore;
 import coterie.benchmarks.peers.Redis;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -59,19 +57,7 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
                     "Requests per second for each store in the part 'rate'. Default: ${DEFAULT-VALUE}.")
     private int requestsPerSecond = 1_000;
 
-    @Option(
-            names = "--cassandra",
-            paramLabel = "DIR",
-            description = "The directory with Cassandra's jars. Default: ${DEFAULT-VALUE}.")
-    private Path cassandraJars = Path.of("benchmarks/target/cassandra");
-
-    @Option(
-            names = "--cassandra-java",
-            paramLabel = "PROGRAM",
-            description =
-                    "The java program of a JDK 11 or 17, for Cassandra. Default: ${DEFAULT-VALUE}.")
-    private String cassandraJava = "java";
-
+    @Mixin private final CassandraOptions cassandra = new CassandraOptions();
     @Mixin private final TestbedOptions options = new TestbedOptions();
     @Mixin private final TableOptions tables = new TableOptions();
 
@@ -146,7 +132,7 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
                 new EnumMap<>(
                         Map.of(
                                 Store.cassandra,
-                                new Cassandra(cassandraJars, cassandraJava),
+                                cassandra.create(),
                                 Store.etcd,
                                 new Etcd(),
                                 Store.redis,

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a three-node Cassandra 5 cluster from its jars. */
+/** Runs Cassandra 5 from its jars. */
 public final class Cassandra extends ExternalStore {
     private static final String LOGBACK_CONFIG =
             """
@@ -82,27 +82,48 @@ public final class Cassandra extends ExternalStore {
 
     @Override
     public SystemUnderTest start(ProcessCluster cluster) throws IOException, InterruptedException {
-        List<Endpoint> endpoints = loopback(Ports.findFree(2 * NODES));
-        for (int node = 0; node < NODES; node++) {
+        return start(cluster, NODES, List.of(java, "-Xms2g", "-Xmx2g", "-Dcassandra.storagedir=."));
+    }
+
+    /**
+     * Starts one node with its data elsewhere.
+     *
+     * @param prefix a command that executes the rest of the command line
+     */
+    public SystemUnderTest startOne(
+            ProcessCluster cluster, List<String> prefix, List<String> jvmFlags, Path data)
+            throws IOException, InterruptedException {
+        List<String> jvm = new ArrayList<>(prefix);
+        jvm.add(java);
+        jvm.addAll(jvmFlags);
+        jvm.add("-Dcassandra.storagedir=" + data);
+        return start(cluster, 1, jvm);
+    }
+
+    private SystemUnderTest start(ProcessCluster cluster, int nodes, List<String> jvm)
+            throws IOException, InterruptedException {
+        List<Endpoint> endpoints = loopback(Ports.findFree(2 * nodes));
+        for (int node = 0; node < nodes; node++) {
             Path directory = directory(cluster, node);
             Files.writeString(directory.resolve("cassandra.yaml"), settings(endpoints, node));
             Files.writeString(directory.resolve("logback.xml"), LOGBACK_CONFIG);
-            launch(cluster, command());
+            launch(cluster, command(jvm));
             awaitLogMessage(cluster, node, "Startup complete");
         }
-        CqlClientCodec.createSchema(endpoints.getFirst());
+        CqlClientCodec.createSchema(endpoints.getFirst(), nodes);
         CqlClientCodec.Statements statements = prepare(endpoints.getFirst());
-        for (Endpoint node : endpoints.subList(1, NODES)) {
+        for (Endpoint node : endpoints.subList(1, nodes)) {
             prepare(node);
         }
         return new SystemUnderTest(
-                endpoints.subList(0, NODES),
-                new Routing.PerClient(NODES),
+                endpoints.subList(0, nodes),
+                new Routing.PerClient(nodes),
                 cluster.cpuTime(),
                 (_, _, _, values) -> new CqlClientCodec(values, statements));
     }
 
     private static String settings(List<Endpoint> endpoints, int node) {
+        int nodes = endpoints.size() / 2;
         return """
         cluster_name: bench
         partitioner: org.apache.cassandra.dht.Murmur3Partitioner
@@ -123,23 +144,19 @@ public final class Cassandra extends ExternalStore {
                 .formatted(
                         HOST,
                         endpoints.get(node).port(),
-                        endpoints.get(NODES + node).port(),
-                        endpoints.get(NODES));
+                        endpoints.get(nodes + node).port(),
+                        endpoints.get(nodes));
     }
 
-    private List<String> command() throws IOException {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                java,
-                                "-Xms2g",
-                                "-Xmx2g",
-                                "-XX:+UseG1GC",
-                                "-XX:+UseTransparentHugePages",
-                                "-javaagent:" + jar("jamm"),
-                                "-Dcassandra-foreground=yes",
-                                "-Dcassandra.storagedir=.",
-                                "-Dcassandra.skip_wait_for_gossip_to_settle=0"));
+    private List<String> command(List<String> jvm) throws IOException {
+        List<String> command = new ArrayList<>(jvm);
+        command.addAll(
+                List.of(
+                        "-XX:+UseG1GC",
+                        "-XX:+UseTransparentHugePages",
+                        "-javaagent:" + jar("jamm"),
+                        "-Dcassandra-foreground=yes",
+                        "-Dcassandra.skip_wait_for_gossip_to_settle=0"));
         OPENED_PACKAGES.forEach(
                 name -> command.add("--add-opens=java.base/" + name + "=ALL-UNNAMED"));
         command.addAll(

@@ -44,13 +44,15 @@ final class CqlClientCodec extends FramedClientCodec {
         this.statements = statements;
     }
 
-    static void createSchema(Endpoint node) throws IOException {
+    static void createSchema(Endpoint node, int replicas) throws IOException {
         try (SocketChannel channel = SocketChannel.open(node.address())) {
             handshake(channel);
             for (String definition :
                     List.of(
                             "KEYSPACE b WITH replication = "
-                                    + "{'class':'SimpleStrategy','replication_factor':3}",
+                                    + "{'class':'SimpleStrategy','replication_factor':"
+                                    + replicas
+                                    + "}",
                             "TABLE b.t (k blob PRIMARY KEY, v blob)")) {
                 call(
                         channel,
