@@ -13,6 +13,7 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Health;
 import coterie.replication.api.ReadCheckReport;
 import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
@@ -92,9 +93,15 @@ public record QuorumRoutes(ClusterView cluster, ClusterChanges changes, ReportRo
                         .toList();
         Predicate<String> mayRead = readableBuckets(exchange);
         if (without.isEmpty()) {
-            // The verdict names full and refilling members, so plain status need not ask twice.
+            // The verdict names refilling members, so plain status need not ask them twice.
+            Set<NodeId> full =
+                    members.stream()
+                            .map(Member::id)
+                            .filter(id -> cluster.healthOf(id) == Health.DISK_FULL)
+                            .collect(Collectors.toSet());
+            Outage now = healthy.with(new Outage.Limits(full, Map.of(), Set.of()));
             reports.respondFromWorker(
-                    exchange, () -> AvailabilityForecast.of(healthy, down, without, mayRead));
+                    exchange, () -> AvailabilityForecast.of(now, down, without, mayRead));
             return;
         }
         reports.gatherAndRespond(

@@ -190,6 +190,16 @@ class ConsoleRoutesTest {
     }
 
     @Test
+    void availabilityNamesWritesThatFullMembersStopNow() {
+        api.store.health = Health.DISK_FULL;
+
+        JsonNode forecast = api.request("GET", "/v1/cluster/availability").json();
+
+        assertThat(forecast.at("/warnings/0").asText())
+                .startsWith("Writes fail for 100% of the keys, because a running replica is full");
+    }
+
+    @Test
     void availabilityKnowsThatFullMembersTakeNoWrites() {
         api.isFull = true;
 
