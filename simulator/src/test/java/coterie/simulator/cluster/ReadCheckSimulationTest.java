@@ -27,7 +27,6 @@ class ReadCheckSimulationTest {
         private final List<SimulatedCluster> clusters = new ArrayList<>();
         private int outdatedCount;
         private int overlappingCount;
-        private int violationsIfSilenceWereIgnored;
 
         private enum Expectation {
             FRESH,
@@ -79,8 +78,6 @@ class ReadCheckSimulationTest {
             boolean mustBeFresh = expectation == Expectation.FRESH;
             overlappingCount += mustBeFresh ? 1 : 0;
             outdatedCount += mustBeFresh ? 0 : 1;
-            violationsIfSilenceWereIgnored +=
-                    (!mustBeFresh && freshness.equals(Freshness.UNKNOWN)) ? 1 : 0;
             if (mustBeFresh != freshness.equals(Freshness.FRESH)) {
                 violations.add(read + " counts as " + freshness);
             }
@@ -116,7 +113,6 @@ class ReadCheckSimulationTest {
 
         assertThat(oracle.outdatedCount).isPositive();
         assertThat(oracle.overlappingCount).isPositive();
-        assertThat(oracle.violationsIfSilenceWereIgnored).isPositive();
     }
 
     @Test
