@@ -40,6 +40,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class TopCommand implements Subcommand {
 
+    static final int MAX_ATTEMPTS = 40;
+
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final Duration REFETCH_INTERVAL = Duration.ofMillis(250);
     private static final String OPERATIONS = "coterie_operation_duration_seconds_count";
@@ -103,13 +105,13 @@ public final class TopCommand implements Subcommand {
 
     private void showUsage() throws InterruptedException {
         ApiClient api = client.client();
-        Usage previous = UsageText.fetch(api);
+        Usage previous = fetchUsage(api, REFETCH_INTERVAL);
         for (long update = 0; update < count; update++) {
             Thread.sleep(interval);
-            Usage current = UsageText.fetch(api);
+            Usage current = fetchUsage(api, REFETCH_INTERVAL);
             while (showsBuckets && UsageText.repeatsAReport(previous, current)) {
                 Thread.sleep(REFETCH_INTERVAL);
-                current = UsageText.fetch(api);
+                current = fetchUsage(api, REFETCH_INTERVAL);
             }
             List<String> lines = new ArrayList<>();
             if (showsBuckets) {
@@ -130,6 +132,20 @@ public final class TopCommand implements Subcommand {
                                     "not reporting, because they are down or older: "
                                             + String.join(", ", current.notReporting())));
             previous = current;
+        }
+    }
+
+    /** The load that an operator is looking for can get this request rejected too. */
+    static Usage fetchUsage(ApiClient api, Duration pause) throws InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return UsageText.fetch(api);
+            } catch (ProblemException e) {
+                if (e.isNonRetryable() || attempt == MAX_ATTEMPTS) {
+                    throw e;
+                }
+                Thread.sleep(pause);
+            }
         }
     }
 

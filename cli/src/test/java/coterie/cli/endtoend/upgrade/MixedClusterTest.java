@@ -298,6 +298,7 @@ class MixedClusterTest {
                 assertImportAndExportAgree(cluster, 0, 3);
                 restart(cluster, load, 0, null);
                 awaitSafe(cluster);
+                assertOlderMembersAreNamedAsNotReporting(cluster);
                 TestTables.create(cluster.client(0), "mixed", 3);
                 assertTablesAndExpiryWork(cluster);
 
@@ -377,6 +378,14 @@ class MixedClusterTest {
                                     .asText()
                                     .equals("safe"));
         }
+    }
+
+    private static void assertOlderMembersAreNamedAsNotReporting(PartitionableCluster cluster) {
+        CliResult top = CliResult.run("top", "--buckets", "--count=1", "--url", cluster.url(0));
+        assertThat(top.assertSuccess()).contains("canary").doesNotContainPattern(" -\\d");
+        assertThat(top.err()).contains("down or older: n2, n3");
+        assertThat(cluster.getJson(0, "/v1/cluster/staleness").path("notReporting").toString())
+                .contains("n2", "n3");
     }
 
     private static void assertTablesAndExpiryWork(PartitionableCluster cluster) {
