@@ -92,6 +92,9 @@ class DockerTest {
                 """);
         shell.run(dockerfile().replaceFirst("(?s).*?\nRUN ([^\n]*).*", "$1"));
 
+        assertThat(directory.resolve("unpacked/clients/python/coterie/__init__.py")).exists();
+        assertThat(directory.resolve("unpacked/clients/typescript/src/index.ts")).exists();
+
         List<Process> nodes = new ArrayList<>();
         try {
             for (String id : NODES) {
