@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class UsageMeter {
     static final int MAX_ROWS = 500;
 
+    /** The cache counts the accesses to a row only up to this. */
+    private static final int MAX_FREQUENCY = 15;
+
     private static final Map<Quorum.Kind, String> QUORUM_LABELS = new EnumMap<>(Quorum.Kind.class);
 
     static {
@@ -54,9 +57,14 @@ public final class UsageMeter {
         private final LongAdder micros = new LongAdder();
         private volatile boolean hasOwnQuorum;
 
+        /** A lost update only records one more. */
+        private int recordedAccesses;
+
         void add(long requestCount, long failureCount, long byteCount, long microCount) {
             requests.add(requestCount);
-            failures.add(failureCount);
+            if (failureCount > 0) {
+                failures.add(failureCount);
+            }
             bytes.add(byteCount);
             micros.add(microCount);
         }
@@ -151,7 +159,7 @@ public final class UsageMeter {
         long bytes = use.kind() == Kind.WRITE ? use.writtenBytes() : outcome.readBytes();
         long micros = use.kind() == Kind.WAIT ? 0 : TimeUnit.NANOSECONDS.toMicros(outcome.nanos());
         int failures = outcome.hasFailed() ? 1 : 0;
-        Counts counts = rows.get(labelOf(use, caller), _ -> new Counts());
+        Counts counts = countsOf(labelOf(use, caller));
         if (use.hasOwnQuorum() && !counts.hasOwnQuorum) {
             counts.hasOwnQuorum = true;
         }
@@ -161,6 +169,19 @@ public final class UsageMeter {
             Objects.requireNonNull(metrics.get(use.kind())).add(1, failures, bytes, micros);
         }
         keys.record(use, bytes, outcome.siblings());
+    }
+
+    /** Recording an access is a third of the cost, and changes nothing until rows are evicted. */
+    private Counts countsOf(Label label) {
+        Counts counts =
+                rows.estimatedSize() < MAX_ROWS ? rows.policy().getIfPresentQuietly(label) : null;
+        if (counts == null || counts.recordedAccesses < MAX_FREQUENCY) {
+            counts = rows.get(label, _ -> new Counts());
+            if (counts.recordedAccesses < MAX_FREQUENCY) {
+                counts.recordedAccesses++;
+            }
+        }
+        return counts;
     }
 
     private static Label labelOf(Use use, String caller) {

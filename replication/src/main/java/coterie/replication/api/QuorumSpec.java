@@ -67,11 +67,12 @@ public record QuorumSpec(int n, ReplicaCount count, Quorum.Kind kind, List<Extra
             return null;
         }
         int requestedN = n != null ? n : bucket.n();
-        return new QuorumSpec(
+        QuorumSpec own =
+                new QuorumSpec(
                         requestedN,
                         count != null ? count : defaultCount.cappedAt(requestedN),
-                        kind != null ? kind : bucket.kind())
-                .withMajoritiesOf(isSession ? bucket.earlierN() : ReplicationFactors.NONE);
+                        kind != null ? kind : bucket.kind());
+        return isSession ? own.withMajoritiesOf(bucket.earlierN()) : own;
     }
 
     /** Returns a copy that also requires a majority for each of these values of N. */

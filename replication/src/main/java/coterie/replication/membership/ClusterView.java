@@ -6,7 +6,6 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
-import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
@@ -48,12 +47,7 @@ public interface ClusterView {
 
     /** How many members may hold partitions, which limits N. */
     default int eligibleOwnerCount() {
-        List<Member> members = ring().members();
-        int count = 0;
-        for (int i = 0; i < members.size(); i++) {
-            count += members.get(i).canOwnPartitions() ? 1 : 0;
-        }
-        return count;
+        return ring().nonStandbyCount();
     }
 
     /** Whether this node considers the member reachable. A node can always reach itself. */
