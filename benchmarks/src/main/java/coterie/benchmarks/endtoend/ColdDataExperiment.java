@@ -19,6 +19,7 @@ import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,6 +51,9 @@ final class ColdDataExperiment {
 
     /** This makes the disk too slow for the clients' writes. */
     private static final int SLOWDOWN = 10;
+
+    /** A slower refill's rate is taken from this much of it. */
+    private static final int MAX_REFILL_SECONDS = 90;
 
     private record Setup(String name, List<String> launcher, Duration readDelay) {}
 
@@ -165,9 +169,11 @@ final class ColdDataExperiment {
             cluster.startServe(1, List.of("--storage.shards=1"));
             cluster.setBucketProperties(BUCKET, "{\"conflict\":\"last-write-wins\"}");
             SystemUnderTest node = cluster.allNodes();
-            measureReads(node, cluster.directory(0).resolve("shard-0/data.mdb"));
+            Path file = cluster.directory(0).resolve("shard-0/data.mdb");
+            measureReads(node, file);
             measureBackupAndScrub(node);
             measureWrites(node);
+            duringBackup(_ -> measureGrowth(node, file));
             measureJoinAndRefill();
         }
 
@@ -243,33 +249,59 @@ final class ColdDataExperiment {
 
         private void measureBackupAndScrub(SystemUnderTest node)
                 throws IOException, InterruptedException {
-            String url = "--url=http://" + node.endpoints().getFirst();
             String file = cluster.directory().resolve("backup").toString();
             begin();
-            var _ = MeasuredCommand.run(concat(setup.launcher(), List.of("backup", file, url)));
+            var _ = MeasuredCommand.run(command("backup", file));
             recordTime("Backup");
 
+            duringBackup(_ -> measureRequests(load(node, "Reads during a backup", Mix.C, keys), 2));
+
+            begin();
+            var _ = MeasuredCommand.run(command("scrub"));
+            recordTime("Scrub");
+        }
+
+        /** The first half of the writes uses up the file's free pages. */
+        private void measureGrowth(SystemUnderTest node, Path file)
+                throws IOException, InterruptedException {
+            Testbed.Case writes = load(node, "Overwrites during a backup", Mix.W, keys);
+            Duration half = testbed.size().runDuration().multipliedBy(4);
+            var _ = testbed.measureSustained(writes, half);
+            long bytesBefore = Files.size(file);
+            begin();
+            long count = testbed.measureSustained(writes, half).sum(run -> run.stats().succeeded());
+            record(
+                    "Growth for each overwrite during a backup",
+                    format("%.1f kB", (Files.size(file) - bytesBefore) / 1e3 / count));
+        }
+
+        private void duringBackup(Measurement measurement)
+                throws IOException, InterruptedException {
             Process backup =
-                    new ProcessBuilder(concat(setup.launcher(), List.of("backup", "-", url)))
+                    new ProcessBuilder(command("backup", "-"))
                             .redirectError(Redirect.DISCARD)
                             .start();
             try (InputStream copy = backup.getInputStream()) {
                 if (copy.read() < 0) {
-                    throw new IOException("the second backup did not begin");
+                    throw new IOException("the backup did not begin");
                 }
                 Thread.ofPlatform()
                         .daemon()
                         .start(
                                 new FutureTask<>(
                                         () -> copy.transferTo(OutputStream.nullOutputStream())));
-                measureRequests(load(node, "Reads during a backup", Mix.C, keys), 2);
+                measurement.run(this);
+                if (!backup.isAlive()) {
+                    notes.add(setup.name() + ": a backup ended before the requests during it");
+                }
             } finally {
                 backup.destroyForcibly().waitFor();
             }
+        }
 
-            begin();
-            var _ = MeasuredCommand.run(concat(setup.launcher(), List.of("scrub", url)));
-            recordTime("Scrub");
+        private List<String> command(String... arguments) {
+            String url = "--url=http://" + cluster.allNodes().endpoints().getFirst();
+            return concat(setup.launcher(), concat(List.of(arguments), List.of(url)));
         }
 
         /**
@@ -289,8 +321,9 @@ final class ColdDataExperiment {
                 TempDirectory.delete(cluster.directory(1));
                 begin();
                 cluster.restart(1);
-                RecoveryExperiment.await(() -> probe.keyCount(1) >= storedKeys);
-                record("Refill", format("%,.0f keys/s", storedKeys / seconds()));
+                RecoveryExperiment.await(
+                        () -> probe.keyCount(1) >= storedKeys || seconds() > MAX_REFILL_SECONDS);
+                record("Refill", format("%,.0f keys/s", probe.keyCount(1) / seconds()));
             }
         }
 

@@ -105,6 +105,7 @@ class EndToEndCommandTest {
                 .doesNotContain("- not measured");
         assertThat(command.out())
                 .contains("| instant reads | reads of 1 ms |", "| Backup | ", "| New keys | ")
+                .containsPattern("\\| Growth for each overwrite during a backup \\| [\\d.]+ kB")
                 .containsPattern("\\| Refill \\| [1-9][\\d,]* keys/s");
     }
 
