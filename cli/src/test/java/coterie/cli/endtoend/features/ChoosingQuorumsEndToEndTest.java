@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.InterruptingProxy;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
@@ -146,6 +147,17 @@ class ChoosingQuorumsEndToEndTest {
                 .containsPattern("\\(strong\\) +3 +2 +2 +strict +0% +0% +-");
 
         assertForecastComesTrue(0, 1);
+    }
+
+    @Test
+    @Tag("ci")
+    void statusSaysIfItCouldNotGetTheForecast() throws Exception {
+        try (InterruptingProxy proxy =
+                new InterruptingProxy(
+                        cluster.api(0), 500, request -> request.contains("/availability"))) {
+            assertThat(CliResult.run("status", "--url", proxy.url()).assertSuccess())
+                    .contains("availability: unknown: ", "n5");
+        }
     }
 
     @Test

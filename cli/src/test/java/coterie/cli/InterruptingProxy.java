@@ -1,4 +1,4 @@
-package coterie.cli.backup;
+package coterie.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  * gets an error, as if it had been killed before it could learn the outcome. Unless that error is
  * one to retry, no later request reaches the node.
  */
-final class InterruptingProxy implements AutoCloseable {
+public final class InterruptingProxy implements AutoCloseable {
 
     private final HttpServer server;
     private final ApiClient node;
@@ -29,7 +29,7 @@ final class InterruptingProxy implements AutoCloseable {
      * @param isInterrupted gets the method, target, DynamoDB operation and body of each request
      * @param status the status of the error
      */
-    InterruptingProxy(ApiClient node, int status, Predicate<String> isInterrupted)
+    public InterruptingProxy(ApiClient node, int status, Predicate<String> isInterrupted)
             throws IOException {
         this.node = node;
         this.status = status;
@@ -39,7 +39,7 @@ final class InterruptingProxy implements AutoCloseable {
         server.start();
     }
 
-    String url() {
+    public String url() {
         return "http://127.0.0.1:" + server.getAddress().getPort();
     }
 
