@@ -26,6 +26,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RequestAllocationTest {
     private static final int KEYS = 120;
     private static final int REQUESTS_PER_SAMPLE = 3;
+
+    /** Enough to outlast the first writes, most of which the advisor reads back. */
+    private static final int MAX_REQUESTS = 10 * KEYS;
+
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     @TempDir private Path directory;
@@ -66,9 +70,10 @@ class RequestAllocationTest {
                             .mapToLong(Thread::threadId)
                             .toArray();
 
-            long writeBytes = bytesPerRequest(write);
+            long writeBytes = bytesPerRequest(writeLimit, write);
             long readBytes =
                     bytesPerRequest(
+                            readLimit,
                             key -> assertThat(api.get("/v1/kv/b/" + key).body()).isEqualTo(value));
 
             assertThat(writeBytes).as("a write").isBetween(3L * valueBytes, writeLimit);
@@ -79,9 +84,12 @@ class RequestAllocationTest {
     /**
      * Takes the lowest sample, because class loading, hedging and background work only add bytes.
      */
-    private long bytesPerRequest(IntConsumer request) {
+    private long bytesPerRequest(long limit, IntConsumer request) {
         long least = Long.MAX_VALUE;
-        for (int key = 0; key < KEYS; key += REQUESTS_PER_SAMPLE) {
+        for (int sent = 0;
+                sent < MAX_REQUESTS && least / REQUESTS_PER_SAMPLE > limit;
+                sent += REQUESTS_PER_SAMPLE) {
+            int key = sent % KEYS;
             long before = allocatedBytes();
             IntStream.range(key, key + REQUESTS_PER_SAMPLE).forEach(request);
             least = Math.min(least, allocatedBytes() - before);
