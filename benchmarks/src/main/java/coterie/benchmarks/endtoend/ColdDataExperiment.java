@@ -194,7 +194,7 @@ final class ColdDataExperiment {
             if (cacheBytes == 0) {
                 cacheBytes = Math.max(MIN_CACHE_BYTES, storeBytes / STORE_TO_CACHE_RATIO);
             }
-            limit.set(limit.unreclaimableBytes() + cacheBytes);
+            limit.limitPageCache(cacheBytes);
             notes.add(
                     format(
                             "%s: %,d MiB of data, %,d MiB of page cache",
@@ -283,7 +283,8 @@ final class ColdDataExperiment {
                             .start();
             try (InputStream copy = backup.getInputStream()) {
                 if (copy.read() < 0) {
-                    throw new IOException("the backup did not begin");
+                    notes.add(setup.name() + ": a backup failed before its first byte");
+                    return;
                 }
                 Thread.ofPlatform()
                         .daemon()
@@ -327,9 +328,7 @@ final class ColdDataExperiment {
             }
         }
 
-        private void begin() throws IOException {
-            // The process grows, which would otherwise shrink its page cache.
-            limit.set(limit.unreclaimableBytes() + cacheBytes);
+        private void begin() {
             startNanos = System.nanoTime();
             startReadSeconds = disk.readSeconds();
         }

@@ -5,6 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -25,6 +27,7 @@ final class MemoryLimit implements AutoCloseable {
 
     private final Path group;
     private final boolean isCgroupV2;
+    private final ScheduledExecutorService adjuster = Executors.newSingleThreadScheduledExecutor();
 
     private MemoryLimit(Path group, boolean isCgroupV2) {
         this.group = group;
@@ -82,6 +85,20 @@ final class MemoryLimit implements AutoCloseable {
         Files.writeString(limitFile(), Long.toString(bytes));
     }
 
+    /** Keeps the page cache at this size. A fixed limit would kill a process that grows. */
+    void limitPageCache(long bytes) throws IOException {
+        set(unreclaimableBytes() + bytes);
+        Runnable adjust =
+                () -> {
+                    try {
+                        set(unreclaimableBytes() + bytes);
+                    } catch (IOException _) {
+                        // The pages are in use, so the next attempt evicts them.
+                    }
+                };
+        var _ = adjuster.scheduleWithFixedDelay(adjust, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
     void removeLimit() throws IOException {
         Files.writeString(limitFile(), isCgroupV2 ? "max" : "-1");
     }
@@ -111,6 +128,7 @@ final class MemoryLimit implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        adjuster.close();
         for (int attempt = 1; ; attempt++) {
             try {
                 Files.deleteIfExists(group);
