@@ -279,7 +279,7 @@ final class ColdDataExperiment {
                 throws IOException, InterruptedException {
             Process backup =
                     new ProcessBuilder(command("backup", "-"))
-                            .redirectError(Redirect.DISCARD)
+                            .redirectError(Redirect.INHERIT)
                             .start();
             try (InputStream copy = backup.getInputStream()) {
                 if (copy.read() < 0) {
@@ -293,7 +293,7 @@ final class ColdDataExperiment {
                                         () -> copy.transferTo(OutputStream.nullOutputStream())));
                 measurement.run(this);
                 if (!backup.isAlive()) {
-                    notes.add(setup.name() + ": a backup ended before the requests during it");
+                    notes.add(setup.name() + ": a backup ended before its measurement did");
                 }
             } finally {
                 backup.destroyForcibly().waitFor();
