@@ -11,6 +11,7 @@ import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.ring.await.Await;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
 import coterie.server.StartException;
@@ -30,6 +31,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -303,11 +305,16 @@ class ReleasedVersionsTest {
     @Tag("ci")
     void replacedDirectoryOfVersion070IsRejectedByItsCluster() throws Exception {
         unpack("0.7.0");
-        ApiClient api = new ApiClient(start("data").getFirst());
+        String url = start("data").getFirst();
         String token = "Bearer " + new RecordedResponses(dir, List.of()).adminToken();
-        JsonNode cluster = api.withHeader("Authorization", token).getJson("/v1/cluster");
+        ApiClient api = new ApiClient(url).withHeader("Authorization", token);
+        Supplier<JsonNode> n1 = () -> api.getJson("/v1/cluster").requiredAt("/members/0");
+        // Until then, the metadata has the addresses at which the directories were recorded.
+        Await.until(
+                "n1 has registered its new addresses",
+                () -> url.endsWith("//" + n1.get().required("http").asText()));
 
-        assertReplacedDirectoryDoesNotServe(cluster.requiredAt("/members/0/peer").asText());
+        assertReplacedDirectoryDoesNotServe(n1.get().required("peer").asText());
     }
 
     /** No cluster runs, so only the marker can stop the node. */
