@@ -272,7 +272,9 @@ final class ColdDataExperiment {
             long count = testbed.measureSustained(writes, half).sum(run -> run.stats().succeeded());
             record(
                     "Growth for each overwrite during a backup",
-                    format("%.1f kB", (Files.size(file) - bytesBefore) / 1e3 / count));
+                    count == 0
+                            ? "no write succeeded"
+                            : format("%.1f kB", (Files.size(file) - bytesBefore) / 1e3 / count));
         }
 
         private void duringBackup(Measurement measurement)
