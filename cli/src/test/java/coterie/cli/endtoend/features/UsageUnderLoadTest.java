@@ -43,6 +43,9 @@ class UsageUnderLoadTest {
 
     private static final int MANY = 100_000;
 
+    /** Four of every five requests are for a new key, which makes a million keys. */
+    private static final int REQUESTS_FOR_A_MILLION_KEYS = 1_250_000;
+
     /** With a full window of samples, an error of 25% is six standard deviations. */
     private static final Duration SAMPLED_WINDOW = Duration.ofSeconds(60);
 
@@ -85,6 +88,7 @@ class UsageUnderLoadTest {
                 i -> i < 2 * MANY,
                 i -> request(i, "/v1/kv/" + (i % 2 == 0 ? "busy" + i % 20 : "new" + i) + "/k"));
 
+        assertThat(statusCounts).containsOnlyKeys(404);
         List<Usage.Row> rows = awaitTotal(2 * MANY).rows();
 
         assertThat(rows).hasSizeLessThanOrEqualTo(NODES * 500 + 1);
@@ -100,16 +104,20 @@ class UsageUnderLoadTest {
         long startNanos = System.nanoTime();
 
         sendWhile(
-                _ -> System.nanoTime() - startNanos < SAMPLED_WINDOW.toNanos(),
+                i ->
+                        i < REQUESTS_FOR_A_MILLION_KEYS
+                                || System.nanoTime() - startNanos < SAMPLED_WINDOW.toNanos(),
                 i ->
                         switch (i % 20) {
                             case 0 -> request(i, "/v1/kv/carts/guest");
                             case 1 -> request(i, "/v1/kv/mail@/ada/" + i);
                             case 2 -> request(i, "/v1/strong/bank/fees");
                             case 3 -> dynamo(i, "GetItem", "'Key':{'id':{'S':'big'}}");
-                            default -> request(i, "/v1/kv/carts/" + i % 1_000_000);
+                            default -> request(i, "/v1/kv/carts/" + i);
                         });
 
+        assertThat(statusCounts.keySet()).contains(200).isSubsetOf(200, 404, 429);
+        assertThat(statusCounts.get(404)).isGreaterThanOrEqualTo(1_000_000);
         assertThat(usage().keys())
                 .allSatisfy(key -> assertThat(key.sharePercent()).isBetween(3.75, 6.25))
                 .map(key -> key.bucket() + " " + key.key())
@@ -173,6 +181,11 @@ class UsageUnderLoadTest {
         return http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join();
     }
 
+    /** The DynamoDB API sheds a request with 400, which is also the status of an invalid one. */
+    private static int statusOf(HttpResponse<String> response) {
+        return response.body().contains("ThrottlingException") ? 429 : response.statusCode();
+    }
+
     /** Sends the requests 0, 1, 2 and so on from many clients, and returns their number. */
     private int sendWhile(IntPredicate continues, IntFunction<HttpRequest.Builder> requests)
             throws Exception {
@@ -182,7 +195,7 @@ class UsageUnderLoadTest {
                     int count = 0;
                     int i = next.getAndIncrement();
                     while (continues.test(i)) {
-                        statusCounts.merge(send(requests.apply(i)).statusCode(), 1L, Long::sum);
+                        statusCounts.merge(statusOf(send(requests.apply(i))), 1L, Long::sum);
                         count++;
                         i = next.getAndIncrement();
                     }
