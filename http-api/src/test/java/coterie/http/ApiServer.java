@@ -416,7 +416,7 @@ public final class ApiServer implements AutoCloseable {
 
         @Override
         public RestoreConstraints restoreConstraints() {
-            return new RestoreConstraints("", "", false, 2, 1);
+            return new RestoreConstraints("", "", false, 2, 1, 1L, 0);
         }
     }
 }

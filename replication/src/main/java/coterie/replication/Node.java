@@ -46,6 +46,7 @@ import coterie.storage.ShardMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -570,6 +571,23 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     void onRefused(Refusal refusal) {
         refusalListener.accept(refusal);
+    }
+
+    /** Only for a node that was given {@link RollbackInputs}. */
+    public RollbackGuard rollbackGuard() {
+        return Objects.requireNonNull(rollbackGuard);
+    }
+
+    @Override
+    public long toPurgeTime(long wallMillis) {
+        return rollbackGuard == null
+                ? wallMillis
+                : rollbackGuard.watermark().toPurgeTime(wallMillis);
+    }
+
+    @Override
+    public void recordPurge(long storedAtMillis) {
+        shards.postToComponent(rollbackGuard, guard -> guard.onPurged(storedAtMillis));
     }
 
     @Override

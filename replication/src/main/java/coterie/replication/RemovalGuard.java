@@ -5,6 +5,7 @@ import coterie.replication.membership.StartupProposals;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.DirectoryId;
+import coterie.replication.rollback.PurgeWatermark;
 import coterie.replication.rollback.Refusal;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.shard.ShardDependencies;
@@ -46,10 +47,8 @@ public final class RemovalGuard implements PeerListener {
             storeRemoval();
         }
 
-        /** Like {@link #storeRemoval}, if the directory could bring deleted keys back. */
-        default void storeOutdated() {
-            storeRemoval();
-        }
+        /** The directory could bring deleted keys back. Its next start is checked again. */
+        void onOutdated();
 
         /** Whether an earlier process has called {@link #storeRemoval}. */
         boolean isRemovalStored();
@@ -161,13 +160,8 @@ public final class RemovalGuard implements PeerListener {
     private void onRefused(Refusal refusal) {
         switch (refusal) {
             case Refusal.Replaced _ -> stopAsReplaced();
-            case Refusal.Outdated(long currentAtMillis, NodeId purger) ->
-                    stopDirectory(
-                            outdatedReason(
-                                    " (it is from %s, and %s may have purged later deletes)"
-                                            .formatted(
-                                                    Instant.ofEpochMilli(currentAtMillis), purger)),
-                            host::storeOutdated);
+            case Refusal.Outdated outdated ->
+                    stopDirectory(outdatedReason(outdated), host::onOutdated);
         }
     }
 
@@ -202,19 +196,30 @@ public final class RemovalGuard implements PeerListener {
                 + " To use this machine as another member, move the directory away, and join with a new id";
     }
 
-    /** Tells the operator of an outdated directory what to do. */
-    public static String outdatedReason(String detail) {
-        return "this data directory is an old copy that could bring deleted keys back"
-                + detail
-                + ". "
-                + RECOVERY_ADVICE
-                + " Move the directory away, and start the node with an empty one and --join";
+    private String outdatedReason(Refusal.Outdated outdated) {
+        PurgeWatermark clock = node.rollbackGuard().watermark();
+        return ("this data directory is an old copy that could bring deleted keys back: it is from %s,"
+                        + " and %s knows that tombstones from as late as %s have been purged. Keys"
+                        + " that were deleted in between would return, as could values that were"
+                        + " overwritten. To accept that, start it with %s--accept-old-copy %s."
+                        + " Otherwise keep it, because it may hold the last copy of a key: start the"
+                        + " node on another, empty directory with --join, and recover such keys with"
+                        + " 'coterie export-all --from-data'")
+                .formatted(
+                        Instant.ofEpochMilli(clock.toWallTime(outdated.currentAtMillis())),
+                        outdated.reporter(),
+                        Instant.ofEpochMilli(clock.toWallTime(outdated.watermarkMillis())),
+                        outdated.isReadmitted()
+                                ? "--readmit " + HexFormat.of().toHexDigits(directory.value()) + " "
+                                : "",
+                        HexFormat.of().toHexDigits(outdated.copyId()));
     }
 
     private String removalReason() {
         return node.self()
                 + " is no longer a member of the cluster: it has left or was removed, and its id"
-                + " cannot be reused";
+                + " cannot be reused. "
+                + RECOVERY_ADVICE;
     }
 
     private void onMembership(Membership next) {

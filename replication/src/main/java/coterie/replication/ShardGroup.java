@@ -5,6 +5,7 @@ import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.RingPort;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.MemberDirectories.Registration;
+import coterie.replication.repair.TombstoneCollector;
 import coterie.replication.repair.hint.HintAges;
 import coterie.replication.rollback.Refusal;
 import coterie.replication.rollback.RollbackPort;
@@ -17,6 +18,7 @@ import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,15 +103,40 @@ final class ShardGroup implements RingPort, RollbackPort {
     }
 
     @Override
-    public long currentAtMillis() {
+    public OptionalLong lagMillis() {
         Membership membership = node.metadata().membership();
-        long hintAgeMillis = node.repair().oldestHintMillis();
-        return membership.pendingChange() != null
-                        || membership.pendingDrops().containsKey(node.self())
-                        || hintAgeMillis == HintAges.UNKNOWN
-                ? 0
-                : shards.getFirst().context().environment().wallMillis()
-                        - Math.max(0, hintAgeMillis);
+        long lagMillis = Math.max(0, node.repair().oldestHintMillis());
+        if (lagMillis == HintAges.UNKNOWN || membership.pendingDrops().containsKey(node.self())) {
+            return OptionalLong.empty();
+        }
+        // A node may miss a tombstone, and then hand its partition over. A joining node keeps all
+        // that it fetches, or does not remain a member.
+        if (membership.pendingChange() != null
+                && membership.states().get(node.self()) != MemberState.JOINING) {
+            for (Shard shard : shards) {
+                Long verifiedNanos = shard.antiEntropy().verifiedBeforeHandoverNanos();
+                if (verifiedNanos == null) {
+                    return OptionalLong.empty();
+                }
+                long ageNanos = shard.context().environment().nanos() - verifiedNanos;
+                lagMillis = Math.max(lagMillis, Math.ceilDiv(ageNanos, 1_000_000));
+            }
+        }
+        return OptionalLong.of(lagMillis);
+    }
+
+    @Override
+    public OptionalLong oldestHintedRequestMillis() {
+        long graceMillis = TombstoneCollector.graceMillis(node.settings().repair());
+        return shards.stream()
+                .flatMap(shard -> shard.context().engine().hintBacklogs().stream())
+                .mapToLong(hints -> hints.oldestCreatedAtMillis() - graceMillis)
+                .min();
+    }
+
+    @Override
+    public void recordEvent(Event event) {
+        shards.getFirst().context().recordEvent(event);
     }
 
     @Override

@@ -47,6 +47,9 @@ class RemovalGuardTest {
         }
 
         @Override
+        public void onOutdated() {}
+
+        @Override
         public boolean isRemovalStored() {
             return isRemovalStored;
         }

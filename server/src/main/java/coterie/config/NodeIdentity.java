@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param join how it joins a running cluster, or null if it does not
  * @param region the region that the operator has named, or null
  * @param readmit the id of a replaced data directory that may return, or null
+ * @param acceptedCopyId the id of an old copy that may serve although deleted keys can return, or
+ *     null
  */
 public record NodeIdentity(
         NodeId id,
@@ -40,7 +42,8 @@ public record NodeIdentity(
         @Nullable Join join,
         String zone,
         @Nullable String region,
-        @Nullable Long readmit) {
+        @Nullable Long readmit,
+        @Nullable Long acceptedCopyId) {
 
     /**
      * The settings for joining a running cluster.
@@ -110,7 +113,8 @@ public record NodeIdentity(
         if (region != null && !Member.isRegionName(region)) {
             values.reject(Setting.REGION, "is not " + Member.REGION_NAME_RULE);
         }
-        Long readmit = readmit(values);
+        Long readmit = hexId(values, Setting.READMIT, "a data directory");
+        Long acceptedCopyId = hexId(values, Setting.ACCEPT_OLD_COPY, "an old copy");
         if (id == null
                 || dataDirectory == null
                 || initialMembers == null
@@ -130,7 +134,8 @@ public record NodeIdentity(
                 join,
                 zone,
                 region,
-                readmit);
+                readmit,
+                acceptedCopyId);
     }
 
     public NodeIdentity withHttpPort(int port) {
@@ -145,17 +150,17 @@ public record NodeIdentity(
                 join,
                 zone,
                 region,
-                readmit);
+                readmit,
+                acceptedCopyId);
     }
 
-    private static @Nullable Long readmit(SettingValues values) {
-        String text = values.sources().text(Setting.READMIT);
+    private static @Nullable Long hexId(SettingValues values, Setting setting, String owner) {
+        String text = values.sources().text(setting);
         if (text == null) {
             return null;
         }
         if (!text.strip().matches("\\p{XDigit}{16}")) {
-            values.reject(
-                    Setting.READMIT, "is not the id of a data directory: 16 hexadecimal digits");
+            values.reject(setting, "is not the id of " + owner + ": 16 hexadecimal digits");
             return null;
         }
         return HexFormat.fromHexDigitsToLong(text.strip());

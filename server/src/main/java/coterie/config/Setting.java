@@ -48,6 +48,11 @@ public enum Setting {
             Topic.MEMBERSHIP,
             Range.describedAs("16 hexadecimal digits"),
             "the id of this data directory, so that it may return although another has taken its place"),
+    ACCEPT_OLD_COPY(
+            "accept-old-copy",
+            Topic.MEMBERSHIP,
+            Range.describedAs("16 hexadecimal digits"),
+            "the id that the refusal of an old copy names, so that it serves although deleted keys can return"),
     REGION(
             "region",
             Topic.MEMBERSHIP,

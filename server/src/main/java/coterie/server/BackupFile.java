@@ -64,6 +64,7 @@ public record BackupFile(
      * @param clusterMillis the cluster time just before the snapshot, or 0 if the node had none
      * @param mayVote whether the node trusted its strong keys. It does not while its data directory
      *     may be an outdated copy
+     * @param purgeTimeMillis when it was taken, in the purge time that the members share
      */
     public record Manifest(
             int format,
@@ -76,9 +77,10 @@ public record BackupFile(
             long verifiedAtMillis,
             String pause,
             long clusterMillis,
-            boolean mayVote) {
+            boolean mayVote,
+            long purgeTimeMillis) {
 
-        /** Supplies the fields that versions before 0.4.0 did not write. */
+        /** Supplies the fields that older versions did not write. */
         static Manifest parse(byte[] json) throws IOException {
             ObjectNode fields =
                     JSON.createObjectNode()
@@ -86,6 +88,7 @@ public record BackupFile(
                             .put("clusterMillis", 0)
                             .put("mayVote", true);
             if (JSON.readTree(json) instanceof ObjectNode stored) {
+                fields.put("purgeTimeMillis", stored.path("takenAtMillis").asLong());
                 fields.setAll(stored);
             }
             return JSON.treeToValue(fields, Manifest.class);

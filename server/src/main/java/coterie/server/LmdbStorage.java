@@ -172,7 +172,7 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
-    public DurableFile purgeWatermarkFile() {
+    public DurableFile legacyPurgeFile() {
         return directory.lastPurgeFile();
     }
 

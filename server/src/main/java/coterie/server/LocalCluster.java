@@ -119,6 +119,7 @@ public final class LocalCluster {
                             listed.isEmpty() ? join : null,
                             Member.DEFAULT_ZONE,
                             REGIONS.get(i / nodesPerRegion),
+                            null,
                             null));
         }
         this.network = new LocalNetwork(regions, Collections.emptySortedSet(), Duration.ZERO);

@@ -9,6 +9,7 @@ import coterie.http.admin.RepairStatus;
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.rollback.PurgeWatermark;
 import coterie.replication.strong.StrongPlacement;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
@@ -33,7 +34,7 @@ record NodeBackups(
         Storage storage,
         MetadataLogService metadataService,
         RepairStatus repair,
-        PurgeWatermark purgeWatermark,
+        LegacyPurgeTimes legacyPurges,
         LastBackup lastBackup,
         ReadinessGate gate)
         implements BackupSource {
@@ -145,7 +146,8 @@ record NodeBackups(
                             cluster.metadata(),
                             cluster.ring(),
                             cluster.isRollbackCheckDone(),
-                            cluster.isRollbackCheckConfirmed()));
+                            cluster.isRollbackCheckConfirmed()),
+                    cluster.rollbackGuard().watermark().nowMillis());
         }
 
         @Override
@@ -194,7 +196,19 @@ record NodeBackups(
 
     @Override
     public RestoreConstraints restoreConstraints() {
-        return purgeWatermark.horizon(cluster.metadata(), ringFingerprint(cluster.metadata()));
+        ClusterMetadata metadata = cluster.metadata();
+        PurgeWatermark watermark = cluster.rollbackGuard().watermark();
+        long storedMillis = watermark.millis() == 0 ? 0 : watermark.toWallTime(watermark.millis());
+        return new RestoreConstraints(
+                Objects.toString(metadata.id(), ""),
+                ringFingerprint(metadata),
+                !metadata.credentials().isEmpty(),
+                Math.max(
+                        legacyPurges.lastPurgeMillis(),
+                        Math.max(watermark.lastPurgeWallMillis(), storedMillis)),
+                Math.max(legacyPurges.storedUpToMillis(), storedMillis),
+                watermark.millis(),
+                legacyPurges.storedUpToMillis());
     }
 
     /**

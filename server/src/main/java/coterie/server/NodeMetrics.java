@@ -40,10 +40,8 @@ final class NodeMetrics implements EventListener {
 
     private final Map<Freshness.Result, Counter> readChecks = new EnumMap<>(Freshness.Result.class);
     private final Timer missedWrites;
-    private final PurgeWatermark purgeWatermark;
 
-    NodeMetrics(MeterRegistry registry, PurgeWatermark purgeWatermark) {
-        this.purgeWatermark = purgeWatermark;
+    NodeMetrics(MeterRegistry registry) {
         Meters meters = new Meters(registry);
         for (Event event : Event.values()) {
             LongAdder count = new LongAdder();
@@ -80,8 +78,16 @@ final class NodeMetrics implements EventListener {
 
     @Override
     public void recordEvent(Event event) {
-        if (event == Event.TOMBSTONE_PURGED || event == Event.CONTEXT_PRUNED) {
-            purgeWatermark.recordPurge();
+        if (event == Event.OLD_COPY_ACCEPTED) {
+            LOG.warn(
+                    "the data directory is an old copy, and serves because of --accept-old-copy. Keys"
+                            + " that were deleted after it was taken can return");
+        }
+        if (event == Event.OLD_COPY_UNCHECKED) {
+            LOG.warn(
+                    "the data directory is an old copy, and a release before 0.9.0 did not record"
+                            + " whether it has purged later tombstones. If it has, those deleted keys"
+                            + " return");
         }
         if (event == Event.SHARD_PAUSED) {
             LOG.info(

@@ -59,7 +59,8 @@ public final class OfflineBackup {
                                 /* verifiedAtMillis= */ 0,
                                 /* pause= */ "",
                                 /* clusterMillis= */ 0,
-                                /* mayVote= */ false);
+                                /* mayVote= */ false,
+                                /* purgeTimeMillis= */ 0);
                 BackupFile.write(manifest, BootstrapSnapshot.snapshot(metadata, 1), snapshot, out);
             }
             return copy.incompleteShards();

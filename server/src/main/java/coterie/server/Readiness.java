@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides when a starting node may accept requests. It waits until every reachable member has
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each wait has a {@linkplain StartupProgress timeout}, so that an isolated node still serves
  * the requests that it can. However, a node never serves if it is rejected as a non-member or as
- * the second process of a member.
+ * the second process of a member, or while an earlier refusal of its directory stands.
  */
 final class Readiness {
 
@@ -34,7 +36,11 @@ final class Readiness {
      */
     static final Duration DUPLICATE_TIMEOUT = Duration.ofSeconds(15);
 
+    private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);
     private static final long POLL_MILLIS = 5;
+
+    /** Members that are running have usually replied by then. */
+    private static final Duration REFUSAL_LOG_DELAY = Duration.ofSeconds(5);
 
     private final Node node;
     private final PeerTransport transport;
@@ -71,16 +77,24 @@ final class Readiness {
     boolean await(Set<NodeId> runningMembers, BooleanSupplier isRecovering)
             throws InterruptedException {
         long startedNanos = System.nanoTime();
+        String loggedRefusal = null;
         while (!gate.isOpen() && !gate.isPermanentlyClosed()) {
             long waitedNanos = System.nanoTime() - startedNanos;
             List<PeerStatus> peers = transport.peers();
             PeerStatus rejectingPeer = findRejectingPeer(peers);
+            String refusal = RefusedDirectory.reasonToWait(node);
             if (rejectingPeer != null) {
                 gate.updateClosedReason("the node is starting: " + rejectingPeer.rejectionDetail());
                 if (rejectingPeer.rejection() == RejectionReason.DUPLICATE_PROCESS
                         && waitedNanos >= DUPLICATE_TIMEOUT.toNanos()) {
                     removalWatcher.onDuplicateProcess(
                             rejectingPeer.id(), rejectingPeer.rejectionDetail());
+                }
+            } else if (refusal != null) {
+                gate.updateClosedReason(refusal);
+                if (waitedNanos >= REFUSAL_LOG_DELAY.toNanos() && !refusal.equals(loggedRefusal)) {
+                    loggedRefusal = refusal;
+                    LOG.warn(refusal);
                 }
             } else if (isRecovering.getAsBoolean()) {
                 gate.updateClosedReason("the node is starting, and is recovering a shard");

@@ -1,19 +1,26 @@
 package coterie.server;
 
 import coterie.config.NodeIdentity;
+import coterie.replication.Node;
 import coterie.replication.RemovalGuard;
 import coterie.replication.membership.metadata.DirectoryId;
+import coterie.replication.rollback.RollbackGuard;
+import coterie.replication.rollback.RunHistory;
 import coterie.ring.NodeId;
 import coterie.storage.lmdb.DurableFile;
 import coterie.storage.lmdb.LockedDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes a data directory that the cluster has refused, before its shards are opened: another
- * one has taken its place, or it could bring deleted keys back.
+ * Handles a data directory that the cluster has refused, because another one has taken its place,
+ * or because it could bring deleted keys back.
  */
 final class RefusedDirectory {
     private RefusedDirectory() {}
@@ -23,7 +30,7 @@ final class RefusedDirectory {
         return new byte[] {1};
     }
 
-    static byte[] outdatedMarker() {
+    private static byte[] legacyOutdatedMarker() {
         return new byte[] {2};
     }
 
@@ -40,9 +47,49 @@ final class RefusedDirectory {
             throw new StartException.Refused(
                     RemovalGuard.replacementReason(node, directory.directoryId()));
         }
-        if (node != null && isMarked(directory, outdatedMarker())) {
-            throw new StartException.Refused(RemovalGuard.outdatedReason(""));
+    }
+
+    /** Release 0.8.0 refused an outdated directory permanently. Now each start checks it again. */
+    static void convertLegacyRefusal(NodeIdentity identity, LockedDirectory directory)
+            throws StartException {
+        if (!identity.id().equals(directory.node())
+                || !isMarked(directory, legacyOutdatedMarker())) {
+            return;
         }
+        RunHistory history = RunHistoryFile.read(directory.runHistoryFile());
+        try {
+            directory
+                    .runHistoryFile()
+                    .write(history.withPurges(history.purges().withRefusal()).encode());
+            Files.delete(directory.removalFile().path());
+        } catch (IOException e) {
+            throw new StartException(
+                    "cannot check data directory " + identity.dataDirectory() + " again: " + e, e);
+        }
+    }
+
+    /** Why a directory that was refused does not serve yet, or null. */
+    static @Nullable String reasonToWait(Node node) {
+        RollbackGuard guard = node.rollbackGuard();
+        return guard.isStillRefused()
+                ? ("an earlier start found that this data directory could bring deleted keys back,"
+                                + " and it waits for %s to check that again. To accept the risk"
+                                + " instead, start it with --accept-old-copy %s")
+                        .formatted(
+                                guard.awaitedMembers(), HexFormat.of().toHexDigits(guard.copyId()))
+                : null;
+    }
+
+    /** For {@code status}. */
+    static Optional<String> acceptanceNote(Node node) {
+        return Optional.ofNullable(node.rollbackGuard().acceptance())
+                .map(acceptance ->
+                        ("%s was started from an old copy with --accept-old-copy at %s, so deleted keys"
+                                        + " may have returned.")
+                                .formatted(
+                                        node.self(),
+                                        Instant.ofEpochMilli(acceptance.atMillis())
+                                                .truncatedTo(ChronoUnit.SECONDS)));
     }
 
     /**

@@ -107,18 +107,18 @@ final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
 
     @Override
     public void storeReplacement() {
-        disconnectAndStore(RefusedDirectory.replacedMarker());
+        disconnect();
+        removalStore.save(RefusedDirectory.replacedMarker(), () -> {});
     }
 
     @Override
-    public void storeOutdated() {
-        disconnectAndStore(RefusedDirectory.outdatedMarker());
+    public void onOutdated() {
+        disconnect();
     }
 
     /** A peer that does not know the reason would still accept this node's hints. */
-    private void disconnectAndStore(byte[] marker) {
+    private void disconnect() {
         var _ = transport.close();
-        removalStore.save(marker, () -> {});
     }
 
     @Override

@@ -10,6 +10,9 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MemberDirectories;
+import coterie.replication.rollback.PurgeClock;
+import coterie.replication.rollback.PurgeHistory;
+import coterie.replication.rollback.PurgeHistory.Acceptance;
 import coterie.replication.rollback.RunHistory;
 import coterie.replication.strong.lock.FencingFloor;
 import coterie.ring.ClusterId;
@@ -33,6 +36,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates a data directory from a backup. Every failure is an {@link IOException} whose message
@@ -49,7 +53,9 @@ public final class Restore {
     private static final int VOTER_COUNT = 3;
     private static final long NEARLY_FULL_BYTES = 16 << 20;
     private static final String ALTERNATIVES_ADVICE =
-            "; start the node with an empty data directory and --join, or restore with"
+            ". Keep the backup, because it may hold the last copy of a key. Either start the node with"
+                    + " an empty data directory and --join, and recover such keys with 'coterie"
+                    + " export-all --from-backups --allow-missing', or restore all nodes with"
                     + " --whole-cluster";
 
     private static final Comparator<BackupFile> BY_METADATA_VERSION =
@@ -59,60 +65,101 @@ public final class Restore {
     private Restore() {}
 
     /**
-     * Restores a node that will rejoin its running cluster.
+     * Restores a node that will rejoin its running cluster, and returns warnings for the operator.
      *
-     * @param peerPurgeStates the current ring and purge times of each other member
+     * @param members the current ring and purge times of other members
+     * @param acceptsOldCopy whether to restore it even if deleted keys can return
      */
-    public static void singleNode(
+    public static List<String> singleNode(
             BackupFile backup,
-            Map<String, BackupSource.RestoreConstraints> peerPurgeStates,
+            Map<String, BackupSource.RestoreConstraints> members,
+            boolean acceptsOldCopy,
             Path directory)
             throws IOException {
         BackupFile.Manifest manifest = backup.manifest();
-        for (Map.Entry<String, BackupSource.RestoreConstraints> peer : peerPurgeStates.entrySet()) {
-            BackupSource.RestoreConstraints purgeState = peer.getValue();
-            if (!backup.mayBelongTo(purgeState.cluster())
-                    || !purgeState.ring().equals(manifest.ring())) {
-                throw new IOException(
-                        "the backup belongs to another cluster, or the ring has changed since"
-                                + ALTERNATIVES_ADVICE);
+        String purge = null;
+        boolean isUnchecked = false;
+        for (Map.Entry<String, BackupSource.RestoreConstraints> member : members.entrySet()) {
+            requireSameCluster(backup, member.getKey(), member.getValue());
+            if (purge == null) {
+                purge = laterPurge(manifest, member.getKey(), member.getValue());
             }
-            if (purgeState.hasTokens() && backup.metadata().credentials().isEmpty()) {
-                throw new IOException(
-                        "the backup predates the first access token, so its node could run without"
-                                + " authentication"
-                                + ALTERNATIVES_ADVICE);
-            }
-            if (mayResurrectDeletes(manifest, purgeState)) {
-                throw new IOException(
-                        "the backup of "
-                                + Instant.ofEpochMilli(manifest.takenAtMillis())
-                                + " may lack tombstones that "
-                                + peer.getKey()
-                                + " had purged by "
-                                + Instant.ofEpochMilli(purgeState.collectedAtMillis())
-                                + ", so deleted values would reappear"
-                                + ALTERNATIVES_ADVICE);
-            }
+            isUnchecked |= member.getValue().guessedMillis() >= manifest.takenAtMillis();
+        }
+        if (purge != null && !acceptsOldCopy) {
+            throw new IOException(purge + ". --accept-old-copy accepts that" + ALTERNATIVES_ADVICE);
+        }
+        // The start checks again, because the cluster may purge more until then.
+        RunHistory history = RunHistory.NONE.withCurrentAt(manifest.purgeTimeMillis());
+        if (purge != null) {
+            Acceptance acceptance = new Acceptance(history.copyId(), System.currentTimeMillis());
+            history = history.withPurges(new PurgeHistory(PurgeClock.NONE, 0, false, acceptance));
         }
         write(
                 backup,
                 new ClusterId(manifest.founded()),
                 new NodeId(manifest.node()),
                 backup.metadataLog(),
-                true,
+                history,
                 directory);
+        if (purge != null) {
+            return List.of(purge);
+        }
+        return isUnchecked
+                ? List.of(
+                        "a release before 0.9.0 did not record whether it has purged tombstones that"
+                                + " the backup lacks. If it has, those deleted keys return when the"
+                                + " node starts")
+                : List.of();
+    }
+
+    private static void requireSameCluster(
+            BackupFile backup, String member, BackupSource.RestoreConstraints state)
+            throws IOException {
+        if (!backup.mayBelongTo(state.cluster())) {
+            throw new IOException("the backup belongs to another cluster than " + member);
+        }
+        if (state.ring().isEmpty()) {
+            throw new IOException(
+                    "the ring has changed, and %s has not finished that change; see 'coterie status'"
+                                    .formatted(member)
+                            + ALTERNATIVES_ADVICE);
+        }
+        if (!state.ring().equals(backup.manifest().ring())) {
+            throw new IOException("the ring has changed since the backup" + ALTERNATIVES_ADVICE);
+        }
+        if (state.hasTokens() && backup.metadata().credentials().isEmpty()) {
+            throw new IOException(
+                    "the backup predates the first access token, so its node could run without"
+                            + " authentication"
+                            + ALTERNATIVES_ADVICE);
+        }
     }
 
     /**
-     * Earlier purges are already reflected in the backup. A later purge is safe only if its
-     * tombstones predate the node's last complete anti-entropy repair, so that the backup contains
-     * them.
+     * Describes a purge of tombstones that the backup may lack, or returns null. An older release
+     * reports only upper bounds: its later purges are safe if their tombstones predate the node's
+     * last complete anti-entropy repair.
      */
-    static boolean mayResurrectDeletes(
-            BackupFile.Manifest backup, BackupSource.RestoreConstraints purgeState) {
-        return purgeState.collectedAtMillis() >= backup.takenAtMillis()
-                && purgeState.collectedUpToMillis() >= backup.verifiedAtMillis();
+    static @Nullable String laterPurge(
+            BackupFile.Manifest backup, String member, BackupSource.RestoreConstraints state) {
+        Long watermarkMillis = state.watermarkMillis();
+        boolean isOutdated =
+                watermarkMillis == null
+                        ? state.collectedAtMillis() >= backup.takenAtMillis()
+                                && state.collectedUpToMillis() >= backup.verifiedAtMillis()
+                        : watermarkMillis >= backup.purgeTimeMillis();
+        if (!isOutdated) {
+            return null;
+        }
+        return ("the backup of %s may lack tombstones that %s %s, so deleted values would reappear")
+                .formatted(
+                        Instant.ofEpochMilli(backup.takenAtMillis()),
+                        member,
+                        watermarkMillis == null
+                                ? "may have purged (its release keeps no exact record)"
+                                : "knows to be purged, from as late as "
+                                        + Instant.ofEpochMilli(state.collectedUpToMillis()));
     }
 
     /**
@@ -176,7 +223,7 @@ public final class Restore {
                 id,
                 node,
                 BootstrapSnapshot.snapshot(newMetadata, VOTER_COUNT),
-                false,
+                null,
                 directory);
         return id;
     }
@@ -204,7 +251,9 @@ public final class Restore {
                             backup.path()
                                     + " and "
                                     + other.path()
-                                    + " are backups of different clusters or rings");
+                                    + " are backups of different clusters or rings. Export each by"
+                                    + " itself with 'coterie export-all --from-backups'"
+                                    + " and --allow-missing");
                 }
             }
         }
@@ -259,12 +308,15 @@ public final class Restore {
                 && backups.stream().allMatch(backup -> backup.manifest().pause().equals(pause));
     }
 
+    /**
+     * @param history null if the whole cluster is restored
+     */
     private static void write(
             BackupFile backup,
             ClusterId bootstrapId,
             NodeId node,
             Snapshot metadataLog,
-            boolean isSingleNode,
+            @Nullable RunHistory history,
             Path directory)
             throws IOException {
         BackupFile.Manifest manifest = backup.manifest();
@@ -280,7 +332,7 @@ public final class Restore {
                         shard,
                         rows -> {
                             try {
-                                locked.restoreShard(shard, rows, isSingleNode);
+                                locked.restoreShard(shard, rows, history != null);
                             } catch (IOException e) {
                                 throw cannotWrite(directory, e);
                             }
@@ -288,10 +340,8 @@ public final class Restore {
             }
             locked.metadataLogFile()
                     .write(MetadataLogFile.encode(BackupFile.withoutVotes(metadataLog)));
-            if (isSingleNode) {
-                // The cluster may purge again before the node starts.
-                locked.runHistoryFile()
-                        .write(RunHistory.NONE.withCurrentAt(manifest.takenAtMillis()).encode());
+            if (history != null) {
+                locked.runHistoryFile().write(history.encode());
             }
             locked.writeLabel(bootstrapId, node, manifest.shards(), manifest.release());
         }

@@ -6,6 +6,7 @@ import coterie.storage.Mailbox;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,28 +21,30 @@ final class RunHistoryFile {
     private final RollbackInputs rollbackInputs;
     private final FileStateStore store;
 
+    /** This run's part of the {@link RollbackInputs}. */
+    record Start(
+            long runId,
+            long fileIdentity,
+            long directoryId,
+            boolean isReadmitted,
+            @Nullable Long acceptedCopyId) {}
+
     /**
-     * @param runId a random id for this run of the process
      * @param mailbox the first shard's mailbox
      */
-    RunHistoryFile(
-            Storage storage,
-            long runId,
-            boolean isReadmitted,
-            PurgeWatermark purges,
-            Mailbox mailbox)
+    RunHistoryFile(DurableFile file, Start start, LegacyPurgeTimes legacy, Mailbox mailbox)
             throws StartException {
-        DurableFile file = storage.runHistoryFile();
         this.store = new FileStateStore(file, "the record of member restarts", mailbox);
         this.rollbackInputs =
                 new RollbackInputs(
-                        runId,
-                        read(file).withEstimatedCurrentAt(purges.storedPurgeMillis()),
-                        storage.fileIdentity(),
+                        start.runId,
+                        read(file).withEstimatedCurrentAt(legacy.lastPurgeMillis()),
+                        start.fileIdentity,
                         store,
-                        storage.directoryId().value(),
-                        isReadmitted,
-                        purges::purgedUpToMillis);
+                        start.directoryId,
+                        start.isReadmitted,
+                        start.acceptedCopyId == null ? 0 : start.acceptedCopyId,
+                        legacy.storedUpToMillis());
     }
 
     /**

@@ -84,7 +84,7 @@ public final class Server {
     private final boolean isFirstStart;
     private final MemberAddress ownAddress;
     private final NodeSecurity security;
-    private final PurgeWatermark purgeWatermark;
+    private final LegacyPurgeTimes legacyPurges;
     private final @Nullable Spans spans;
 
     private Server(
@@ -120,7 +120,7 @@ public final class Server {
                         identity.dataDirectory(),
                         transport.shards(),
                         host.version(),
-                        withBacklogNote(advice(host, storage)),
+                        withCurrentNotes(advice(host, storage)),
                         security);
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         this.metadataService =
@@ -132,11 +132,8 @@ public final class Server {
                         transport,
                         registry,
                         peerSettings);
-        ShardLoop loop = transport.shards().getFirst();
-        this.purgeWatermark =
-                new PurgeWatermark(storage.purgeWatermarkFile(), settings.tombstonesMinAge(), loop);
-        this.runHistory =
-                new RunHistoryFile(storage, runId, isReadmitted, purgeWatermark, loop.mailbox());
+        this.legacyPurges = LegacyPurgeTimes.read(storage.legacyPurgeFile());
+        this.runHistory = openRunHistory(storage, runId, isReadmitted);
         this.interceptor = host.interceptor();
         List<ShardDependencies> shards = createShardDependencies(registry);
         this.node = createNode(shards);
@@ -154,6 +151,20 @@ public final class Server {
         registerMetrics(registry);
     }
 
+    private RunHistoryFile openRunHistory(Storage storage, long runId, boolean isReadmitted)
+            throws StartException {
+        return new RunHistoryFile(
+                storage.runHistoryFile(),
+                new RunHistoryFile.Start(
+                        runId,
+                        storage.fileIdentity(),
+                        storage.directoryId().value(),
+                        isReadmitted,
+                        identity.acceptedCopyId()),
+                legacyPurges,
+                transport.shards().getFirst().mailbox());
+    }
+
     private List<String> advice(HostContext host, Storage storage) {
         List<String> advice = new ArrayList<>(HostNames.warnings(identity));
         settings.storage()
@@ -162,9 +173,14 @@ public final class Server {
         return advice;
     }
 
-    private Supplier<List<String>> withBacklogNote(List<String> advice) {
+    private Supplier<List<String>> withCurrentNotes(List<String> advice) {
         return () ->
-                Stream.concat(advice.stream(), PurgeBacklog.notes(node, stores.engines())).toList();
+                Stream.of(
+                                advice.stream(),
+                                PurgeBacklog.notes(node, stores.engines()),
+                                RefusedDirectory.acceptanceNote(node).stream())
+                        .flatMap(notes -> notes)
+                        .toList();
     }
 
     private RemovalWatcher createRemovalWatcher(
@@ -227,7 +243,7 @@ public final class Server {
                         storage,
                         metadataService,
                         repair,
-                        purgeWatermark,
+                        legacyPurges,
                         new LastBackup(storage.lastBackupFile()),
                         gate),
                 node.reports(),
@@ -261,6 +277,7 @@ public final class Server {
         Storage storage;
         boolean isReadmitted;
         try {
+            RefusedDirectory.convertLegacyRefusal(resolvedIdentity, directory);
             isReadmitted = RefusedDirectory.readmitIfRequested(resolvedIdentity, directory);
             bootstrap =
                     Bootstrap.of(resolvedIdentity, settings, directory, security.authenticator());
@@ -377,7 +394,7 @@ public final class Server {
     }
 
     private List<ShardDependencies> createShardDependencies(PrometheusMeterRegistry registry) {
-        NodeMetrics events = new NodeMetrics(registry, purgeWatermark);
+        NodeMetrics events = new NodeMetrics(registry);
         List<ShardDependencies> shards = new ArrayList<>();
         List<StorageEngine> engines = stores.engines();
         for (ShardLoop loop : transport.shards()) {
@@ -511,7 +528,6 @@ public final class Server {
     private void abandonStateFiles() {
         metadataService.abandon();
         runHistory.abandon();
-        purgeWatermark.abandon();
         removalWatcher.abandon();
     }
 

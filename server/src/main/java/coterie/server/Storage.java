@@ -31,8 +31,8 @@ interface Storage {
     /** See {@link coterie.storage.lmdb.DataDirectory#raiseFormat}. */
     void raiseFormat(int format) throws IOException;
 
-    /** The file with the time of this node's last tombstone purge. */
-    DurableFile purgeWatermarkFile();
+    /** See {@link LegacyPurgeTimes}. */
+    DurableFile legacyPurgeFile();
 
     /** The file that exists once a peer has reported this node's removal. */
     DurableFile removalFile();

@@ -296,6 +296,10 @@ class SettingsTest {
         assertInvalidIdentity(joinFlags("h:1").flag(Setting.STANDBY, "maybe"), "--standby", "true");
         assertInvalidIdentity(
                 joinFlags("h:1").flag(Setting.READMIT, "true"), "--readmit", "16 hex");
+        assertInvalidIdentity(
+                joinFlags("h:1").flag(Setting.ACCEPT_OLD_COPY, "true"),
+                "--accept-old-copy",
+                "16 hex");
         assertInvalidIdentity(joinFlags("h:1").flag(Setting.REPLACE, "N2"), "--replace", "a-z");
         assertInvalidIdentity(
                 joinFlags("h:1").flag(Setting.REPLACE, "n2").flag(Setting.STANDBY, "true"),

@@ -99,7 +99,7 @@ class BackupReaderTest {
     private BackupFile describe(Path file, String node, long clusterMillis, boolean mayVote) {
         BackupFile.Manifest manifest =
                 new BackupFile.Manifest(
-                        1, "bootstrap-id", node, 1, 2, "ring", 0, 0, "", clusterMillis, mayVote);
+                        1, "bootstrap-id", node, 1, 2, "ring", 0, 0, "", clusterMillis, mayVote, 0);
         return new BackupFile(file, manifest, BootstrapSnapshot.snapshot(metadata, 3), metadata);
     }
 

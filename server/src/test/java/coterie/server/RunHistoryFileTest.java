@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import coterie.replication.rollback.ProcessRun;
+import coterie.replication.rollback.PurgeHistory;
 import coterie.replication.rollback.RunHistory;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
@@ -42,7 +43,8 @@ class RunHistoryFileTest {
                         new TreeMap<>(),
                         0,
                         directory.fileIdentity(),
-                        0)
+                        0,
+                        PurgeHistory.NONE)
                 .encode();
     }
 

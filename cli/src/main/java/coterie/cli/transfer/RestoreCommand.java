@@ -72,6 +72,16 @@ public final class RestoreCommand implements Subcommand {
             description = "with --whole-cluster: the node that this data directory is for")
     private @Nullable String id;
 
+    @Option(
+            names = "--accept-old-copy",
+            description = "restore one node even if deleted keys can return")
+    private boolean acceptsOldCopy;
+
+    @Option(
+            names = "--allow-missing",
+            description = "restore one node even if some other members do not respond")
+    private boolean allowsMissing;
+
     @Override
     public Integer call() throws IOException {
         if (isWholeCluster != (id != null) || (!isWholeCluster && files.size() > 1)) {
@@ -119,9 +129,23 @@ public final class RestoreCommand implements Subcommand {
         MemberClients clients = client.memberClients(api);
         Map<String, BackupSource.RestoreConstraints> purgeStates = new TreeMap<>();
         for (Map.Entry<String, String> member : members.entrySet()) {
-            ApiClient.ApiResponse response =
-                    clients.connect(member.getKey(), member.getValue()).get("/v1/node/horizon");
-            purgeStates.put(member.getKey(), response.as(BackupSource.RestoreConstraints.class));
+            try {
+                ApiClient.ApiResponse response =
+                        clients.connect(member.getKey(), member.getValue()).get("/v1/node/horizon");
+                purgeStates.put(
+                        member.getKey(), response.as(BackupSource.RestoreConstraints.class));
+            } catch (ProblemException e) {
+                if (!allowsMissing) {
+                    throw e.withSuffix(
+                            "\nIf it is down, use --allow-missing to ask only the others.");
+                }
+                warn(
+                        member.getKey()
+                                + " was not asked whether deleted keys could return; the node asks it again when it starts");
+            }
+        }
+        if (purgeStates.isEmpty()) {
+            throw new IOException("no other member responds: give --whole-cluster");
         }
         for (ClusterDocument.Member member : api.status().members()) {
             // The node must be down: that keeps the others from purging
@@ -133,7 +157,7 @@ public final class RestoreCommand implements Subcommand {
                                 + " 'status' shows it as unreachable");
             }
         }
-        Restore.singleNode(backup, purgeStates, data);
+        Restore.singleNode(backup, purgeStates, acceptsOldCopy, data).forEach(RestoreCommand::warn);
         return data
                 + " is the data directory of "
                 + node
@@ -142,8 +166,11 @@ public final class RestoreCommand implements Subcommand {
 
     private String restoreWholeCluster(List<BackupFile> backups, NodeId node) throws IOException {
         ClusterId clusterId = Restore.wholeCluster(backups, node, data);
-        Restore.warnings(backups)
-                .forEach(warning -> System.err.println("coterie: warning: " + warning));
+        Restore.warnings(backups).forEach(RestoreCommand::warn);
         return data + " is the data directory of " + node + " in the new cluster " + clusterId;
+    }
+
+    private static void warn(String warning) {
+        System.err.println("coterie: warning: " + warning);
     }
 }

@@ -185,8 +185,31 @@ class BackupTest {
                                     .err()
                                     .contains("n3 is running"));
             assertThat(cluster.run(0, "restore", before, "--data", directory.resolve("n3")).err())
-                    .contains("values would reappear");
-            cluster.run(0, "restore", after, "--data", directory.resolve("n3")).assertSuccess();
+                    .contains("values would reappear", "--accept-old-copy", "last copy");
+            cluster.run(0, "restore", after, "--data", directory.resolve("spare")).assertSuccess();
+
+            cluster.kill(1);
+            Object[] restore = {"restore", after, "--data", directory.resolve("n3")};
+            assertThat(cluster.run(0, restore).err()).contains("n2", "--allow-missing");
+            assertThat(
+                            cluster.run(
+                                            0,
+                                            "restore",
+                                            before,
+                                            "--data",
+                                            directory.resolve("n3"),
+                                            "--allow-missing",
+                                            "--accept-old-copy")
+                                    .err())
+                    .contains("warning: n2 was not asked", "values would reappear");
+            cluster.start(1);
+            cluster.start(2);
+            await(
+                    "status records the acceptance",
+                    () ->
+                            cluster.run(2, "status")
+                                    .out()
+                                    .contains("n3 was started from an old copy"));
         }
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.SortedSet;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Access to all of a node's data, for backups and bucket listings. Methods that throw {@link
@@ -26,15 +27,21 @@ public interface BackupSource {
      *
      * @param cluster the cluster's unique id; empty until it has one
      * @param ring a digest of partition ownership; empty during a ring change
-     * @param collectedAtMillis an upper bound on when this node last purged a tombstone
-     * @param collectedUpToMillis an upper bound on when it stored the newest purged tombstone
+     * @param collectedAtMillis when this node last purged a tombstone, or after a restart at least
+     *     when that was stored
+     * @param collectedUpToMillis an upper bound on when the newest purged tombstone was stored
+     * @param watermarkMillis that time as the members' shared purge time, and only from real
+     *     purges; null from a release before 0.9.0
+     * @param guessedMillis what such a release left in the directory instead, or 0
      */
     record RestoreConstraints(
             String cluster,
             String ring,
             boolean hasTokens,
             long collectedAtMillis,
-            long collectedUpToMillis) {}
+            long collectedUpToMillis,
+            @Nullable Long watermarkMillis,
+            long guessedMillis) {}
 
     /** The buckets in which the node has keys, and the buckets that have properties. */
     record Buckets(

@@ -2,6 +2,7 @@ package coterie.replication.repair;
 
 import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.shard.Event;
+import coterie.replication.shard.ReplicaPlacement;
 import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
@@ -60,6 +61,7 @@ public final class AntiEntropy {
     private Set<PartitionPeer> unfinishedPairs = new TreeSet<>();
 
     private volatile AntiEntropyStatus status = AntiEntropyStatus.NONE;
+    private volatile @Nullable Long verifiedBeforeHandoverNanos;
 
     public AntiEntropy(
             RepairContext repairContext,
@@ -323,8 +325,36 @@ public final class AntiEntropy {
 
     private void markFinished(PartitionPeer pair, RepairSession.Outcome outcome) {
         stateOf(pair).lastOutcome = outcome;
-        unfinishedPairs.remove(pair);
+        if (unfinishedPairs.remove(pair) && unfinishedPairs.isEmpty()) {
+            noteRoundDuringRingChange();
+        }
         publishStatus(status, 0, 0);
+    }
+
+    /** What a shard fetches is not compared yet, and is handed over again after a cancellation. */
+    private void noteRoundDuringRingChange() {
+        ReplicaPlacement placement = shard.placement();
+        if (!placement.isBuildingNewReplicas() || partitions.stream().anyMatch(placement::gains)) {
+            return;
+        }
+        long nowNanos = shard.environment().nanos();
+        long maxAgeNanos = 0;
+        for (PairState state : pairStates.values()) {
+            if (state.lastVerifiedSession == null) {
+                return;
+            }
+            maxAgeNanos =
+                    Math.max(maxAgeNanos, nowNanos - state.lastVerifiedSession.startedAtNanos());
+        }
+        verifiedBeforeHandoverNanos = nowNanos - maxAgeNanos;
+    }
+
+    /**
+     * A time during a ring change at which the other replicas had no tombstone that this shard
+     * still lacks, or null. Thread-safe.
+     */
+    public @Nullable Long verifiedBeforeHandoverNanos() {
+        return verifiedBeforeHandoverNanos;
     }
 
     private void publishStatus(AntiEntropyStatus previous, int newRepairs, int newFalseRepairs) {

@@ -1,8 +1,10 @@
 package coterie.replication.repair;
 
 import coterie.replication.quorum.replica.PrunedContextEntries;
+import coterie.replication.repair.TombstoneCollector.Approval;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;
@@ -25,9 +27,11 @@ final class LocalPurge {
     private final ShardContext shard;
     private final PrunedContextEntries prunedEntries;
     private final List<Purge> requested;
+    private final List<Long> storedElsewhereMillis;
     private final Consumer<BitSet> listener;
     private final BitSet dropped = new BitSet();
     private int outstanding;
+    private long latestStoredAtMillis;
 
     /**
      * @param listener receives the indexes of the requested entries that are no longer stored here
@@ -35,19 +39,20 @@ final class LocalPurge {
     LocalPurge(
             ShardContext shard,
             PrunedContextEntries prunedEntries,
-            List<Purge> requested,
+            RepairRequest.CollectTombstones request,
             Consumer<BitSet> listener) {
         this.shard = shard;
         this.prunedEntries = prunedEntries;
-        this.requested = requested;
+        this.requested = request.tombstones();
+        this.storedElsewhereMillis = request.storedAtMillis();
         this.listener = listener;
         this.outstanding = requested.size();
     }
 
     /**
-     * @param approvedPurges for each requested purge, the part that is proven safe, or null
+     * @param approvals for each requested purge, the part that is proven safe, or null
      */
-    void start(List<@Nullable Purge> approvedPurges) {
+    void start(List<@Nullable Approval> approvals) {
         if (requested.isEmpty()) {
             listener.accept(dropped);
         }
@@ -59,12 +64,13 @@ final class LocalPurge {
                     isDropped -> {
                         dropped.set(index, isDropped);
                         if (--outstanding == 0) {
-                            listener.accept(dropped);
+                            finish();
                         }
                     };
-            Purge proven = approvedPurges.get(index);
+            Approval proven = approvals.get(index);
             if (proven != null) {
-                steps.add(toStep(proven, onResult));
+                long storedAtMillis = Math.max(proven.storedAtMillis(), storedElsewhere(index));
+                steps.add(toStep(proven.purge(), storedAtMillis, onResult));
             } else {
                 checkAlreadyDropped(requested.get(index), onResult);
             }
@@ -74,7 +80,24 @@ final class LocalPurge {
         }
     }
 
-    private CommitStep toStep(Purge purge, Consumer<Boolean> onResult) {
+    /**
+     * An older release does not say when it stored a tombstone, but has kept it for long enough.
+     */
+    private long storedElsewhere(int index) {
+        return storedElsewhereMillis.size() == requested.size()
+                ? storedElsewhereMillis.get(index)
+                : shard.toPurgeTime(shard.environment().wallMillis())
+                        - shard.settings().repair().tombstoneMinAgeMillis();
+    }
+
+    private void finish() {
+        if (latestStoredAtMillis > 0) {
+            shard.recordPurge(latestStoredAtMillis);
+        }
+        listener.accept(dropped);
+    }
+
+    private CommitStep toStep(Purge purge, long storedAtMillis, Consumer<Boolean> onResult) {
         Key key = purge.expected().key();
         return new CommitStep(
                 new Slot.LocalReplica(key),
@@ -84,6 +107,9 @@ final class LocalPurge {
                             outcome instanceof UpdateOutcome.Durable durable
                                     ? durable.change()
                                     : Change.VersionMismatch.VERSION_MISMATCH;
+                    if (change instanceof Change.Store || change instanceof Change.Remove) {
+                        latestStoredAtMillis = Math.max(latestStoredAtMillis, storedAtMillis);
+                    }
                     if (change instanceof Change.Store) {
                         prunedEntries.add(key, purge.prunableEntries());
                         shard.recordEvent(Event.CONTEXT_PRUNED);

@@ -12,6 +12,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Purge;
+import coterie.storage.PurgeLookup;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,10 @@ final class PurgeOperation extends Operation<Set<Key>>
     private final PartitionId partition;
     private final @Nullable Key after;
     private List<Purge> purges;
+
+    /** See {@link RepairRequest.CollectTombstones#storedAtMillis}. */
+    private List<Long> storedAtMillis;
+
     private Phase phase = Phase.AGREE;
     private final BitSet agreedIndexes = new BitSet();
     private final Set<NodeId> pendingPeers = new TreeSet<>();
@@ -49,9 +55,10 @@ final class PurgeOperation extends Operation<Set<Key>>
      * The batch to purge.
      *
      * @param after a key before the batch, from which releases before 0.8.0 search their index
-     * @param purges entries with the same replication factor
+     * @param entries those with the same replication factor
      */
-    record PurgeBatch(PartitionId partition, @Nullable Key after, List<Purge> purges) {}
+    record PurgeBatch(
+            PartitionId partition, @Nullable Key after, List<PurgeLookup.Entry> entries) {}
 
     /**
      * @param collector the local collector
@@ -69,7 +76,11 @@ final class PurgeOperation extends Operation<Set<Key>>
         this.peers = peers;
         this.partition = batch.partition();
         this.after = batch.after();
-        this.purges = batch.purges();
+        this.purges = batch.entries().stream().map(PurgeLookup.Entry::purge).toList();
+        this.storedAtMillis =
+                batch.entries().stream()
+                        .map(entry -> shard.toPurgeTime(entry.indexed().storedAtMillis()))
+                        .toList();
     }
 
     void start() {
@@ -90,7 +101,13 @@ final class PurgeOperation extends Operation<Set<Key>>
 
     private RepairRequest.CollectTombstones request(long id) {
         return new RepairRequest.CollectTombstones(
-                id, shard().epoch(), partition, phase, after, purges);
+                id,
+                shard().epoch(),
+                partition,
+                phase,
+                after,
+                purges,
+                phase == Phase.DROP ? storedAtMillis : List.of());
     }
 
     @Override
@@ -104,6 +121,7 @@ final class PurgeOperation extends Operation<Set<Key>>
             agreedIndexes.and(reply.indexes());
             if (phase == Phase.AGREE) {
                 intersectPrunableEntries(reply.prunableContexts());
+                mergeStoredTimes(reply.storedAtMillis());
             }
             advancePhase();
         }
@@ -128,19 +146,35 @@ final class PurgeOperation extends Operation<Set<Key>>
         purges = narrowed;
     }
 
+    /** Every replica learns the latest, because the one that stored it may be rolled back. */
+    private void mergeStoredTimes(List<Long> storedByPeer) {
+        List<Long> known = storedAtMillis;
+        storedAtMillis =
+                storedByPeer.size() != known.size()
+                        ? List.of()
+                        : IntStream.range(0, known.size())
+                                .mapToObj(i -> Math.max(known.get(i), storedByPeer.get(i)))
+                                .toList();
+    }
+
+    private void retainAgreed() {
+        purges = agreedIndexes.stream().mapToObj(purges::get).toList();
+        if (!storedAtMillis.isEmpty()) {
+            storedAtMillis = agreedIndexes.stream().mapToObj(storedAtMillis::get).toList();
+        }
+        agreedIndexes.clear();
+        agreedIndexes.set(0, purges.size());
+    }
+
     private void advancePhase() {
         if (!pendingPeers.isEmpty() || hasEnded()) {
             return;
         }
         switch (phase) {
             case AGREE -> {
-                List<Purge> agreedPurges = new ArrayList<>(agreedIndexes.cardinality());
-                agreedIndexes.stream().forEach(index -> agreedPurges.add(purges.get(index)));
-                purges = agreedPurges;
-                agreedIndexes.clear();
-                agreedIndexes.set(0, agreedPurges.size());
+                retainAgreed();
                 phase = Phase.DROP;
-                if (agreedPurges.isEmpty()) {
+                if (purges.isEmpty()) {
                     finish(Set.of());
                 } else {
                     scheduleResend();
@@ -153,18 +187,16 @@ final class PurgeOperation extends Operation<Set<Key>>
 
     /** An entry that any peer declined to drop is also kept locally, and proposed again later. */
     private void dropLocally() {
-        List<Purge> agreedPurges = agreedIndexes.stream().mapToObj(purges::get).toList();
-        if (agreedPurges.isEmpty()) {
+        retainAgreed();
+        if (purges.isEmpty()) {
             finish(Set.of());
         } else {
-            purges = agreedPurges;
             collector.purgeLocally(
                     request(0),
                     dropped ->
                             finish(
                                     dropped.stream()
-                                            .mapToObj(index ->
-                                                    agreedPurges.get(index).expected().key())
+                                            .mapToObj(index -> purges.get(index).expected().key())
                                             .collect(Collectors.toSet())));
         }
     }

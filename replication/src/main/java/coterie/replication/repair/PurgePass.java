@@ -5,7 +5,6 @@ import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.Page;
-import coterie.storage.Purge;
 import coterie.storage.PurgeLookup;
 import coterie.storage.TombstoneScan;
 import java.util.ArrayList;
@@ -179,7 +178,6 @@ final class PurgePass {
                             && !(prunesContexts && batch.size() == MAX_BATCH_CONTEXTS);
             (fits ? batch : remaining).add(entry);
         }
-        List<Purge> purges = batch.stream().map(PurgeLookup.Entry::purge).toList();
         Consumer<Set<Key>> onEnded =
                 purged -> {
                     batch.stream()
@@ -194,7 +192,7 @@ final class PurgePass {
                         shard,
                         collector,
                         shard.placement().readReplicas(partition).followers(replicaCount),
-                        new PurgeOperation.PurgeBatch(partition, after, purges),
+                        new PurgeOperation.PurgeBatch(partition, after, batch),
                         onEnded)
                 .start();
     }

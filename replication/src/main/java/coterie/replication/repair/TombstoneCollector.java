@@ -2,6 +2,7 @@ package coterie.replication.repair;
 
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.repair.hint.HintAges;
+import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairReply;
@@ -73,14 +74,17 @@ public final class TombstoneCollector {
         this.shard = shard;
         this.prunedEntries = prunedEntries;
         this.antiEntropy = antiEntropy;
-        long minAgeMillis = shard.settings().repair().tombstoneMinAgeMillis();
-        this.graceNanos =
-                Math.min(MAX_GRACE_NANOS / NANOS_PER_MILLI, minAgeMillis) * NANOS_PER_MILLI;
+        this.graceNanos = graceMillis(shard.settings().repair()) * NANOS_PER_MILLI;
         this.partitions = partitions;
         this.scheduler = new PurgeScheduler(shard, this);
         this.lastSurveyNanos = shard.environment().nanos();
         this.counterCompactor = new CounterCompactor(shard, this::isCoveredByPurgeProof);
         restartProofs();
+    }
+
+    /** How long a request is assumed to last at most. */
+    public static long graceMillis(RepairSettings settings) {
+        return Math.min(MAX_GRACE_NANOS / NANOS_PER_MILLI, settings.tombstoneMinAgeMillis());
     }
 
     private void restartProofs() {
@@ -259,8 +263,7 @@ public final class TombstoneCollector {
         switch (request.phase()) {
             case AGREE ->
                     evaluateProposal(
-                            request,
-                            approvedPurges -> listener.accept(reply(request, approvedPurges)));
+                            request, approvals -> listener.accept(reply(request, approvals)));
             case DROP ->
                     purgeLocally(
                             request,
@@ -274,17 +277,27 @@ public final class TombstoneCollector {
         }
     }
 
+    /**
+     * The part of a proposed purge that the local proof covers.
+     *
+     * @param storedAtMillis the purge time at which this replica stored it
+     */
+    record Approval(Purge purge, long storedAtMillis) {}
+
     private PeerReply reply(
-            RepairRequest.CollectTombstones request, List<@Nullable Purge> approvedPurges) {
+            RepairRequest.CollectTombstones request, List<@Nullable Approval> approvals) {
         BitSet agreedIndexes = new BitSet();
         List<CausalContext> prunableEntries = new ArrayList<>();
-        for (int i = 0; i < approvedPurges.size(); i++) {
-            Purge purge = approvedPurges.get(i);
-            agreedIndexes.set(i, purge != null);
-            prunableEntries.add(purge == null ? CausalContext.EMPTY : purge.prunableEntries());
+        List<Long> storedAtMillis = new ArrayList<>();
+        for (int i = 0; i < approvals.size(); i++) {
+            Approval approval = approvals.get(i);
+            agreedIndexes.set(i, approval != null);
+            prunableEntries.add(
+                    approval == null ? CausalContext.EMPTY : approval.purge.prunableEntries());
+            storedAtMillis.add(approval == null ? 0 : approval.storedAtMillis);
         }
         return new RepairReply.Collected(
-                request.id(), shard.epoch(), agreedIndexes, prunableEntries);
+                request.id(), shard.epoch(), agreedIndexes, prunableEntries, storedAtMillis);
     }
 
     /**
@@ -292,25 +305,32 @@ public final class TombstoneCollector {
      * exactly the proposed version, or the context entries that are also prunable here.
      */
     private void evaluateProposal(
-            RepairRequest.CollectTombstones request, Consumer<List<@Nullable Purge>> listener) {
+            RepairRequest.CollectTombstones request, Consumer<List<@Nullable Approval>> listener) {
         List<Purge> proposed = request.tombstones();
         findPurgeable(
                 request.partition(),
                 proposed.stream().map(purge -> purge.expected().key()).toList(),
                 entries -> {
-                    Map<Key, Purge> local = new HashMap<>();
+                    Map<Key, PurgeLookup.Entry> local = new HashMap<>();
                     if (entries != null) {
-                        entries.forEach(entry -> local.put(entry.indexed().key(), entry.purge()));
+                        entries.forEach(entry -> local.put(entry.indexed().key(), entry));
                     }
-                    List<@Nullable Purge> approved = new ArrayList<>(proposed.size());
+                    List<@Nullable Approval> approvals = new ArrayList<>(proposed.size());
                     for (Purge purge : proposed) {
                         // A key that is repeated is approved once, because a commit changes it
                         // once.
-                        Purge own = local.remove(purge.expected().key());
-                        approved.add(own == null ? null : intersect(purge, own));
+                        PurgeLookup.Entry own = local.remove(purge.expected().key());
+                        approvals.add(own == null ? null : approve(purge, own));
                     }
-                    listener.accept(approved);
+                    listener.accept(approvals);
                 });
+    }
+
+    private @Nullable Approval approve(Purge proposed, PurgeLookup.Entry own) {
+        Purge common = intersect(proposed, own.purge());
+        return common == null
+                ? null
+                : new Approval(common, shard.toPurgeTime(own.indexed().storedAtMillis()));
     }
 
     private static @Nullable Purge intersect(Purge proposed, Purge local) {
@@ -329,8 +349,7 @@ public final class TombstoneCollector {
     void purgeLocally(RepairRequest.CollectTombstones request, Consumer<BitSet> listener) {
         evaluateProposal(
                 request,
-                approvedPurges ->
-                        new LocalPurge(shard, prunedEntries, request.tombstones(), listener)
-                                .start(approvedPurges));
+                approvals ->
+                        new LocalPurge(shard, prunedEntries, request, listener).start(approvals));
     }
 }

@@ -2,76 +2,231 @@ package coterie.replication.rollback;
 
 import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.ring.NodeId;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides from the members' replies whether a data directory that comes back from the past may
- * serve again.
+ * Decides whether a starting node's data directory may serve. The {@link #verdict} is a pure
+ * function of what the directory recorded, what the members replied, and how long that took.
  *
- * <p>Every replica keeps a tombstone for {@code tombstones.min-age} before any purges it. So a
- * directory has all tombstones that concern it, unless a member has purged one that was stored
- * after the directory was last current. An ordinary restart needs no such check, because no purge
- * goes ahead without a replica that is down.
+ * <p>A directory is <em>rolled back</em> if a member remembers progress that it lacks. It is
+ * <em>outdated</em> if, besides, a tombstone was stored after it was last current, and has been
+ * purged. An ordinary restart is never outdated, because purges wait for a node that is down.
+ *
+ * @param history what the directory recorded before this run
+ * @param currentAtMillis when it was last current, given the hints that it holds; 0 if it is new
+ * @param isCopy whether its files were copied. Any one member may then be the only witness of a
+ *     rollback, so all must reply
+ * @param isReadmitted whether an operator lets it displace a younger directory
+ * @param isAccepted whether an operator lets it serve even if it is outdated
  */
-final class ReturnCheck {
+record ReturnCheck(
+        RunHistory history,
+        long currentAtMillis,
+        boolean isCopy,
+        boolean isReadmitted,
+        boolean isAccepted) {
 
-    private final RunHistory history;
-    private final boolean isReadmitted;
-    private boolean isFromThePast;
-    private boolean hasYoungerDirectory;
-    private @Nullable Refusal outdated;
+    /** How long to wait for replies, so that a node can restart while another is down. */
+    static final long TIMEOUT_NANOS = 5_000_000_000L;
+
+    /** The shorter timeout that applies if all members that have not replied are disconnected. */
+    static final long DISCONNECTED_TIMEOUT_NANOS = 1_000_000_000L;
 
     /**
-     * @param history what the directory recorded before this run
-     * @param isReadmitted whether an operator lets the directory displace a younger one
+     * A member's first reply.
+     *
+     * @param witnessed the latest run of this node that the member has recorded
+     * @param watermarkMillis its {@link PurgeWatermark}
+     * @param guessedMillis what releases before 0.9.0 kept instead, which proves no purge
+     * @param isLate whether all members had replied before, so that this one has joined since
      */
-    ReturnCheck(RunHistory history, boolean isReadmitted) {
-        this.history = history;
-        this.isReadmitted = isReadmitted;
-        this.isFromThePast = isReadmitted && applies();
+    record Reply(
+            NodeId member,
+            ProcessRun witnessed,
+            long watermarkMillis,
+            long guessedMillis,
+            boolean isLate) {}
+
+    /**
+     * @param others all members but this node
+     * @param removed those that are being removed as dead, and will never reply
+     * @param otherDirectory the directory that the metadata names as this member's, if it is not
+     *     this one
+     */
+    record Members(
+            List<NodeId> others,
+            Set<NodeId> removed,
+            Set<NodeId> disconnected,
+            @Nullable Registration otherDirectory) {}
+
+    /**
+     * @param isTrusted whether a copy no longer waits for all members
+     * @param isLossRecorded whether the shards have durably recorded a rollback
+     * @param hasServed whether an earlier verdict was to serve, which only new evidence revokes
+     */
+    record Progress(
+            long elapsedNanos, boolean isTrusted, boolean isLossRecorded, boolean hasServed) {}
+
+    enum Action {
+        /** Wait for replies. The node does not count for strict reads, and does not vote. */
+        HOLD,
+        /** Record that data was lost, so that it is repaired. The node may serve afterwards. */
+        REPAIR,
+        SERVE,
+        /** Share nothing, and exit. */
+        REFUSE
+    }
+
+    /**
+     * @param refusal the cause of {@link Action#REFUSE}
+     * @param awaited the members without whose replies a copy does not serve
+     * @param isQuarantined whether the node shares no records, even with members that have replied
+     * @param isCurrent whether the directory may record that it is current now
+     * @param risk why a directory that is not refused may still bring deleted keys back
+     */
+    record Verdict(
+            Action action,
+            @Nullable Refusal refusal,
+            List<NodeId> awaited,
+            boolean isQuarantined,
+            boolean isCurrent,
+            Risk risk) {}
+
+    enum Risk {
+        NONE,
+        /** It is outdated, and an operator has accepted that. */
+        ACCEPTED,
+        /** An older release may have purged later tombstones, but kept no evidence. */
+        UNKNOWN
     }
 
     /** A new directory has no past. */
-    boolean applies() {
-        return history.currentAtMillis() > 0;
+    boolean hasPast() {
+        return currentAtMillis > 0;
     }
 
-    /**
-     * @param isLate whether the node already serves. A member with a new disk assumes that it has
-     *     just purged, so a late reply counts only if the member also remembers the lost progress
-     */
-    void onReply(NodeId member, ProcessRun witnessed, long purgedUpToMillis, boolean isLate) {
-        // Less than a checkpoint, such as the end of a commit log, is too brief for a purge.
-        boolean showsThePast = applies() && !history.isConsistentWith(witnessed.withPosition(0));
-        isFromThePast |= showsThePast;
-        hasYoungerDirectory |= showsThePast && history.beganBefore(witnessed);
-        if (applies()
-                && purgedUpToMillis >= history.currentAtMillis()
-                && (showsThePast || !isLate)) {
-            outdated = new Refusal.Outdated(history.currentAtMillis(), member);
-        }
+    boolean awaitsAllMembers() {
+        return isCopy || isStillRefused();
     }
 
-    /** Whether one more reply could lead to a refusal, although its sender knows only half. */
-    boolean isInDoubt() {
-        return isFromThePast || outdated != null;
+    /** It must not pass just because the members that refused it are down. */
+    boolean isStillRefused() {
+        return hasPast() && history.purges().wasRefused() && !isAccepted;
     }
 
-    /**
-     * Returns null if the directory may serve, as far as the replies show.
-     *
-     * @param other the directory that the metadata names as this member's, if that is another one
-     */
-    @Nullable Refusal refusal(@Nullable Registration other) {
-        if (isFromThePast && outdated != null) {
-            return outdated;
+    Verdict verdict(Collection<Reply> replies, Members members, Progress progress) {
+        boolean isFromThePast = isFromThePast(replies);
+        Refusal.Outdated purge = laterPurge(replies);
+        Refusal refusal = null;
+        if (isReplaced(replies, members.otherDirectory)) {
+            refusal = new Refusal.Replaced();
+        } else if (isFromThePast && !isAccepted) {
+            refusal = purge;
         }
-        if (other == null || isReadmitted || !applies()) {
-            return null;
+        if (refusal != null) {
+            return new Verdict(Action.REFUSE, refusal, List.of(), true, false, Risk.NONE);
         }
-        // A directory can be registered before any member has stored its run.
-        return hasYoungerDirectory || history.beganBefore(other.sinceMillis())
-                ? new Refusal.Replaced()
-                : null;
+
+        Set<NodeId> replied = replies.stream().map(Reply::member).collect(Collectors.toSet());
+        List<NodeId> pending =
+                members.others.stream().filter(member -> !replied.contains(member)).toList();
+        boolean isRolledBack = !lostRuns(replies).isEmpty();
+        // One witness proves a rollback, but a refusal can be lifted only by all.
+        boolean awaitsAll =
+                awaitsAllMembers()
+                        && !progress.isTrusted
+                        && !progress.hasServed
+                        && !members.removed.containsAll(pending)
+                        && (!isRolledBack || isStillRefused());
+        Action action;
+        if (isRolledBack && !progress.isLossRecorded && !awaitsAll) {
+            action = Action.REPAIR;
+        } else if (progress.hasServed || (!awaitsAll && hasWaited(pending, members, progress))) {
+            action = Action.SERVE;
+        } else {
+            action = Action.HOLD;
+        }
+        // One member may know of the rollback, and only another one of the purge.
+        boolean isQuarantined =
+                action != Action.SERVE
+                        && !progress.hasServed
+                        && !isAccepted
+                        && (isFromThePast || purge != null)
+                        && progress.elapsedNanos < TIMEOUT_NANOS;
+        return new Verdict(
+                action,
+                null,
+                awaitsAll ? pending : List.of(),
+                isQuarantined || (awaitsAll && isStillRefused()),
+                action == Action.SERVE && (!replies.isEmpty() || members.others.isEmpty()),
+                isFromThePast ? risk(purge, replies) : Risk.NONE);
+    }
+
+    /** The runs in which members saw more progress than the directory has. */
+    List<ProcessRun> lostRuns(Collection<Reply> replies) {
+        return replies.stream()
+                .map(Reply::witnessed)
+                .filter(run -> !history.isConsistentWith(run))
+                .toList();
+    }
+
+    private static boolean hasWaited(List<NodeId> pending, Members members, Progress progress) {
+        return pending.isEmpty()
+                || progress.elapsedNanos >= TIMEOUT_NANOS
+                || (progress.elapsedNanos >= DISCONNECTED_TIMEOUT_NANOS
+                        && members.disconnected.containsAll(pending));
+    }
+
+    private boolean isFromThePast(Collection<Reply> replies) {
+        return hasPast()
+                && (isReadmitted
+                        || history.purges().wasRefused()
+                        || replies.stream().anyMatch(this::showsThePast));
+    }
+
+    /** Less than a checkpoint, such as the end of a commit log, is too brief for a purge. */
+    private boolean showsThePast(Reply reply) {
+        return !history.isConsistentWith(reply.witnessed.withPosition(0));
+    }
+
+    /** A member that has joined during this run knows of purges in which this run took part. */
+    private Refusal.@Nullable Outdated laterPurge(Collection<Reply> replies) {
+        return replies.stream()
+                .filter(reply -> hasPast() && reply.watermarkMillis >= currentAtMillis)
+                .filter(reply -> !reply.isLate || showsThePast(reply))
+                .max(Comparator.comparingLong(Reply::watermarkMillis).thenComparing(Reply::member))
+                .map(reply ->
+                        new Refusal.Outdated(
+                                history.copyId(),
+                                currentAtMillis,
+                                reply.watermarkMillis,
+                                reply.member,
+                                isReadmitted))
+                .orElse(null);
+    }
+
+    private Risk risk(Refusal.@Nullable Outdated purge, Collection<Reply> replies) {
+        if (purge != null || (isAccepted && history.purges().wasRefused())) {
+            return Risk.ACCEPTED;
+        }
+        return replies.stream().anyMatch(r -> !r.isLate && r.guessedMillis >= currentAtMillis)
+                ? Risk.UNKNOWN
+                : Risk.NONE;
+    }
+
+    /** A directory can be registered before any member has stored its run. */
+    private boolean isReplaced(Collection<Reply> replies, @Nullable Registration other) {
+        return other != null
+                && hasPast()
+                && !isReadmitted
+                && (history.beganBefore(other.sinceMillis())
+                        || replies.stream()
+                                .anyMatch(
+                                        r -> showsThePast(r) && history.beganBefore(r.witnessed)));
     }
 }

@@ -1,17 +1,29 @@
 package coterie.replication.rollback;
 
 import coterie.replication.membership.metadata.MemberDirectories.Registration;
+import coterie.replication.rollback.PurgeHistory.Acceptance;
+import coterie.replication.rollback.ReturnCheck.Action;
+import coterie.replication.rollback.ReturnCheck.Members;
+import coterie.replication.rollback.ReturnCheck.Progress;
+import coterie.replication.rollback.ReturnCheck.Reply;
+import coterie.replication.rollback.ReturnCheck.Risk;
+import coterie.replication.rollback.ReturnCheck.Verdict;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
+import coterie.replication.shard.Event;
 import coterie.replication.shard.RollbackWitnesses;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.PurgeReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,27 +38,14 @@ import org.jspecify.annotations.Nullable;
  * members. If one has recorded more progress than the directory contains, the node counts as having
  * lost its disk. (Matetic et al., "ROTE", USENIX Security 2017, protect enclaves in the same way.)
  *
- * <p>Any one member may be the only witness. If the directory's files were copied, the node
- * therefore waits for all members. Otherwise it waits only a few seconds, so that it can restart
- * while another node is down.
- *
- * <p>A directory from the past must also pass the {@link ReturnCheck}. It shares no record with a
- * member before that member has responded.
+ * <p>This class gathers the replies, and acts on the verdict of the {@link ReturnCheck}. A
+ * directory with a past shares no record with a member before that member has responded.
  *
  * <p>A member learns of the new run only after its reply has been processed, so that a crash in
  * between cannot hide a rollback. The shards keep their incarnations only after every member has
  * stored this run.
  */
 public final class RollbackGuard implements RollbackWitnesses {
-
-    /**
-     * How long the start-up check waits for members to respond. Meanwhile this node's replies do
-     * not count towards quorums.
-     */
-    static final long TIMEOUT_NANOS = 5_000_000_000L;
-
-    /** The shorter timeout that applies if all members that have not responded are disconnected. */
-    static final long DISCONNECTED_TIMEOUT_NANOS = 1_000_000_000L;
 
     /** The pauses between requests to a member that has not stored this run yet. */
     static final Backoff RETRY_BACKOFF = new Backoff(500_000_000L, 60_000_000_000L);
@@ -66,53 +65,41 @@ public final class RollbackGuard implements RollbackWitnesses {
     /** How often an idle node records that its directory is still current. */
     static final long IDLE_SAVE_NANOS = 600_000_000_000L;
 
-    /** What the check knows about the data directory. It only moves to later stages. */
-    private enum Stage {
-        /** The files were copied, so every member must respond. */
-        COPIED,
-        /** Nothing indicates a rollback so far. A late reply may still reveal one. */
-        PRESUMED_CURRENT,
-        /**
-         * A rollback was detected. This run stays unannounced until the shards have recorded it.
-         */
-        RECORDING_LOSS,
-        LOSS_RECORDED;
-
-        boolean isRolledBack() {
-            return this == RECORDING_LOSS || this == LOSS_RECORDED;
-        }
+    /** How far a rollback has been handled. This run stays unannounced while it is recorded. */
+    private enum Loss {
+        NONE,
+        RECORDING,
+        RECORDED
     }
 
     private final Environment environment;
     private final RollbackPort port;
-    private final Witness witness;
     private final Supplier<Epoch> epoch;
-    private final long runId;
-    private final long fileIdentity;
-    private final RunHistory historyAtStart;
-    private final ReturnCheck returnCheck;
-    private final long directoryId;
+    private final RollbackInputs inputs;
+    private final ReturnCheck check;
+    private final PurgeWatermark watermark;
+    private final Witness witness;
     private final long startedNanos;
+    private final Map<NodeId, Reply> replies = new TreeMap<>();
     private final Set<NodeId> disconnectedMembers = new TreeSet<>();
-    private final Set<NodeId> respondedMembers = new TreeSet<>();
     private final Set<NodeId> membersTrackingPositions = new TreeSet<>();
     private final Set<NodeId> membersStoringThisRun = new TreeSet<>();
-    private final List<ProcessRun> lostRuns = new ArrayList<>();
-    private Stage stage;
+    private Loss loss = Loss.NONE;
+    private boolean isTrusted;
+    private boolean haveAllReplied;
     private long checkpoint;
     private long savingCheckpoint;
     private long savedCheckpoint;
     private long checkpointPosition;
     private boolean isRunSaved;
-    private boolean isRefused;
     private @Nullable Long currentAtSavedNanos;
+    private volatile Verdict verdict;
     private volatile Set<NodeId> uncheckedMembers;
-    private volatile boolean isQuarantined;
     private volatile long runOrder;
     private volatile List<NodeId> witnesses = List.of();
-    private volatile List<NodeId> awaitedMembers = List.of();
     private volatile boolean isCheckComplete;
     private volatile boolean isVerifiedByPeer;
+    private volatile @Nullable Acceptance acceptance;
 
     /**
      * @param epoch supplies this node's ring epoch; called from any thread
@@ -125,30 +112,47 @@ public final class RollbackGuard implements RollbackWitnesses {
         this.environment = environment;
         this.port = port;
         this.epoch = epoch;
-        this.historyAtStart = inputs.history().withFinalPosition(port.recoveredPosition());
-        this.runId = inputs.runId();
-        this.fileIdentity = inputs.fileIdentity();
-        this.stage = inputs.isCopiedDirectory() ? Stage.COPIED : Stage.PRESUMED_CURRENT;
+        this.inputs = inputs;
+        RunHistory history = inputs.history().withFinalPosition(port.recoveredPosition());
+        this.check =
+                new ReturnCheck(
+                        history,
+                        currentAtMillis(history, port.oldestHintedRequestMillis()),
+                        inputs.isCopiedDirectory(),
+                        inputs.isReadmitted(),
+                        inputs.isAccepted());
         // A new disk has no record of earlier runs, so the wall clock ensures that this run is
         // ordered after them. If the clock was set back, a member that remembers such a run can
         // trigger one unnecessary repair.
-        this.runOrder = Math.max(historyAtStart.nextOrder(), environment.wallMillis());
+        this.runOrder = Math.max(history.nextOrder(), environment.wallMillis());
         this.checkpointPosition = port.position();
         this.startedNanos = environment.nanos();
-        this.directoryId = inputs.directoryId();
-        this.returnCheck = new ReturnCheck(historyAtStart, inputs.isReadmitted());
+        this.verdict = new Verdict(Action.HOLD, null, List.of(), false, false, Risk.NONE);
+        this.acceptance = history.purges().acceptance();
         this.uncheckedMembers =
-                returnCheck.applies() && port.areAllMembersWitnesses()
+                check.hasPast() && port.areAllMembersWitnesses()
                         ? Set.copyOf(port.otherMembers())
                         : Set.of();
+        this.watermark = new PurgeWatermark(environment, history);
         this.witness =
                 new Witness(
                         environment,
                         epoch,
                         inputs,
-                        historyAtStart,
+                        history,
+                        watermark,
                         this::beforeSave,
                         this::onSaved);
+    }
+
+    /** A hint can be newer than the last save, and yet hold a value that was deleted before it. */
+    private static long currentAtMillis(RunHistory history, OptionalLong hintedMillis) {
+        return history.currentAtMillis() <= 0 || hintedMillis.isEmpty()
+                ? history.currentAtMillis()
+                : Math.clamp(
+                        history.purges().clock().earliestAt(hintedMillis.getAsLong()),
+                        1,
+                        history.currentAtMillis());
     }
 
     /**
@@ -159,8 +163,8 @@ public final class RollbackGuard implements RollbackWitnesses {
         witness.save();
         queryPeriodically(0);
         updateStatus();
-        environment.schedule(DISCONNECTED_TIMEOUT_NANOS, this::updateStatus);
-        environment.schedule(TIMEOUT_NANOS, this::updateStatus);
+        environment.schedule(ReturnCheck.DISCONNECTED_TIMEOUT_NANOS, this::updateStatus);
+        environment.schedule(ReturnCheck.TIMEOUT_NANOS, this::updateStatus);
         environment.schedule(CHECKPOINT_INTERVAL_NANOS, this::checkpointPeriodically);
     }
 
@@ -183,12 +187,12 @@ public final class RollbackGuard implements RollbackWitnesses {
     /** Whether this node may send requests and replies to the member. Thread-safe. */
     public boolean mayShareRecordsWith(NodeId member) {
         // In the opposite order of their updates.
-        return !uncheckedMembers.contains(member) && !isQuarantined;
+        return !uncheckedMembers.contains(member) && !verdict.isQuarantined();
     }
 
     /** Whether the directory may displace another: it is new, or a member has let it pass. */
     public boolean mayTakeOver() {
-        return !returnCheck.applies() || isConfirmed();
+        return !check.hasPast() || verdict.isCurrent();
     }
 
     /** See {@link ProcessRun#runOrder}. */
@@ -196,13 +200,34 @@ public final class RollbackGuard implements RollbackWitnesses {
         return runOrder;
     }
 
-    private boolean isConfirmed() {
-        return isCheckComplete && isVerifiedByPeer && !isRefused;
+    public PurgeWatermark watermark() {
+        return watermark;
+    }
+
+    /** Whether an earlier start was refused, and some members have yet to reply. Thread-safe. */
+    public boolean isStillRefused() {
+        return check.isStillRefused() && !isCheckComplete;
+    }
+
+    /** See {@link RunHistory#copyId}. */
+    public long copyId() {
+        return check.history().copyId();
+    }
+
+    /** The last time that an operator let this directory serve although it was outdated. */
+    public @Nullable Acceptance acceptance() {
+        return acceptance;
+    }
+
+    /** This node has purged a tombstone that some replica stored at this purge time. */
+    public void onPurged(long storedAtMillis) {
+        watermark.onLocalPurge();
+        witness.onPurgeReport(new PurgeReport(0, storedAtMillis));
     }
 
     /** The members whose replies are still needed to verify a copied directory. Thread-safe. */
     public List<NodeId> awaitedMembers() {
-        return awaitedMembers;
+        return verdict.awaited();
     }
 
     /**
@@ -210,11 +235,9 @@ public final class RollbackGuard implements RollbackWitnesses {
      * normal timeouts apply.
      */
     public void trustCopiedDirectory() {
-        if (stage == Stage.COPIED) {
-            stage = Stage.PRESUMED_CURRENT;
-            witness.save();
-            updateStatus();
-        }
+        isTrusted = true;
+        witness.save();
+        updateStatus();
     }
 
     @Override
@@ -224,7 +247,7 @@ public final class RollbackGuard implements RollbackWitnesses {
 
     @Override
     public PositionReport positionReport() {
-        return new PositionReport(epoch.get(), runId, port.position(), runOrder);
+        return new PositionReport(epoch.get(), inputs.runId(), port.position(), runOrder);
     }
 
     /**
@@ -256,9 +279,8 @@ public final class RollbackGuard implements RollbackWitnesses {
      * also have changed.
      */
     public void onMetadataChanged() {
-        refuseIfNeeded();
-        takeCheckpoint();
         updateStatus();
+        takeCheckpoint();
     }
 
     private void queryPeriodically(int attempts) {
@@ -278,18 +300,32 @@ public final class RollbackGuard implements RollbackWitnesses {
      * member to store this run.
      */
     private void sendWitnessRequest(NodeId member) {
-        if (!respondedMembers.contains(member)) {
-            environment.send(member, new WitnessRequest(epoch.get(), 0, 0, 0, 0));
+        if (!replies.containsKey(member)) {
+            environment.send(
+                    member, new WitnessRequest(epoch.get(), 0, 0, 0, 0, watermark.report()));
         } else if (mayAnnounceRun()) {
             environment.send(
                     member,
                     new WitnessRequest(
-                            epoch.get(), runId, savedCheckpoint, port.position(), runOrder));
+                            epoch.get(),
+                            inputs.runId(),
+                            savedCheckpoint,
+                            port.position(),
+                            runOrder,
+                            watermark.report()));
         }
     }
 
+    /** The members' evidence of a rollback must stay until the directory has recorded it. */
     private boolean mayAnnounceRun() {
-        return isRunSaved && stage != Stage.RECORDING_LOSS && !isRefused && !mayHaveSuccessor();
+        return isRunSaved
+                && verdict.action() != Action.REFUSE
+                && !hasUnrecordedLoss()
+                && !mayHaveSuccessor();
+    }
+
+    private boolean hasUnrecordedLoss() {
+        return loss != Loss.RECORDED && !check.lostRuns(replies.values()).isEmpty();
     }
 
     /**
@@ -297,12 +333,14 @@ public final class RollbackGuard implements RollbackWitnesses {
      * successor would count as rolled back, and lose its vote.
      */
     private boolean mayHaveSuccessor() {
-        return !isCheckComplete && returnCheck.applies() && otherRegisteredDirectory() != null;
+        return !isCheckComplete && check.hasPast() && otherRegisteredDirectory() != null;
     }
 
     private @Nullable Registration otherRegisteredDirectory() {
         Registration registered = port.registeredDirectory();
-        return registered == null || registered.current() == directoryId ? null : registered;
+        return registered == null || registered.current() == inputs.directoryId()
+                ? null
+                : registered;
     }
 
     /** Checks a member's record of this node against the data directory. */
@@ -316,80 +354,67 @@ public final class RollbackGuard implements RollbackWitnesses {
                         reply.checkpoint(),
                         Math.max(0, reply.position()),
                         reply.runOrder());
-        if (witnessedRun.id() == runId) {
+        boolean storesThisRun = witnessedRun.id() == inputs.runId();
+        if (!replies.containsKey(from)) {
+            onFirstReply(
+                    new Reply(
+                            from,
+                            storesThisRun ? ProcessRun.NONE : witnessedRun,
+                            reply.purges().watermarkMillis(),
+                            reply.guessedPurgeMillis(),
+                            haveAllReplied));
+        }
+        if (storesThisRun) {
             membersStoringThisRun.add(from);
-            if (!stage.isRolledBack() && membersStoringThisRun.containsAll(port.otherMembers())) {
+            if (loss == Loss.NONE && membersStoringThisRun.containsAll(port.otherMembers())) {
                 port.keepIncarnations();
             }
-        } else if (respondedMembers.add(from)) {
-            runOrder = Math.max(runOrder, witnessedRun.runOrder() + 1);
-            returnCheck.onReply(from, witnessedRun, reply.purgedUpToMillis(), isCheckComplete);
-            refuseIfNeeded();
-            if (!isRefused && !historyAtStart.isConsistentWith(witnessedRun)) {
-                lostRuns.add(witnessedRun);
-                onRollbackDetected();
-            }
-            sendWitnessRequest(from);
         }
+        witness.onPurgeReport(reply.purges());
         updateStatus();
     }
 
-    /** The evidence stays intact for the next start, because no loss is recorded any more. */
-    private void refuseIfNeeded() {
-        Refusal refusal = returnCheck.refusal(otherRegisteredDirectory());
-        if (refusal != null && !isRefused) {
-            isRefused = true;
-            isQuarantined = true;
-            port.onRefused(refusal);
+    private void onFirstReply(Reply reply) {
+        boolean wasWithheld = mayHaveSuccessor();
+        replies.put(reply.member(), reply);
+        runOrder = Math.max(runOrder, reply.witnessed().runOrder() + 1);
+        updateStatus();
+        // One recorded loss also covers those that later replies reveal.
+        if (loss == Loss.RECORDED && !check.history().isConsistentWith(reply.witnessed())) {
+            witness.save();
+        }
+        if (!wasWithheld) {
+            sendWitnessRequest(reply.member());
         }
     }
 
     /**
-     * Reports the data loss only once per run, because that also covers any further loss detected
-     * later.
+     * Gets a new verdict, and acts on what has changed. A refusal stands until the process ends.
      */
-    private void onRollbackDetected() {
-        if (!stage.isRolledBack()) {
-            stage = Stage.RECORDING_LOSS;
-            port.onDataLossDetected(() -> {
-                stage = Stage.LOSS_RECORDED;
-                witness.save();
-                respondedMembers.forEach(this::sendWitnessRequest);
-                updateStatus();
-            });
-        } else if (stage == Stage.LOSS_RECORDED) {
-            witness.save();
-        }
-    }
-
     private void updateStatus() {
-        if (isRefused) {
+        Verdict previous = verdict;
+        if (previous.action() == Action.REFUSE) {
             return;
         }
-        long waitedNanos = environment.nanos() - startedNanos;
         List<NodeId> others = port.otherMembers();
-        List<NodeId> pendingMembers = new ArrayList<>(others);
-        pendingMembers.removeAll(respondedMembers);
-        pendingMembers.removeAll(membersStoringThisRun);
-        if (stage == Stage.COPIED && pendingMembers.stream().allMatch(port::isRemoved)) {
-            trustCopiedDirectory();
-            return;
-        }
-        awaitedMembers = stage == Stage.COPIED ? List.copyOf(pendingMembers) : List.of();
-        if (waitedNanos >= DISCONNECTED_TIMEOUT_NANOS) {
-            pendingMembers.removeAll(disconnectedMembers);
-        }
         boolean wasWithheld = mayHaveSuccessor();
         boolean wasComplete = isCheckComplete;
-        isCheckComplete |=
-                stage != Stage.RECORDING_LOSS
-                        && stage != Stage.COPIED
-                        && (pendingMembers.isEmpty() || waitedNanos >= TIMEOUT_NANOS);
-        if (wasWithheld && isCheckComplete) {
-            respondedMembers.forEach(this::sendWitnessRequest);
+        Verdict next = currentVerdict(others);
+        verdict = next;
+        if (next.refusal() != null) {
+            witness.save();
+            port.onRefused(next.refusal());
+            return;
         }
-        isVerifiedByPeer =
-                stage != Stage.RECORDING_LOSS && (!respondedMembers.isEmpty() || others.isEmpty());
+        if (next.risk() != previous.risk()) {
+            onRisk(next.risk());
+        }
+        isCheckComplete = wasComplete || next.action() == Action.SERVE;
+        isVerifiedByPeer = !hasUnrecordedLoss() && (!replies.isEmpty() || others.isEmpty());
+        haveAllReplied |= isCheckComplete && replies.keySet().containsAll(others);
+        if (wasWithheld && isCheckComplete) {
+            replies.keySet().forEach(this::sendWitnessRequest);
+        }
         witnesses =
                 mayAnnounceRun()
                         ? others.stream()
@@ -398,25 +423,65 @@ public final class RollbackGuard implements RollbackWitnesses {
                                                 && !disconnectedMembers.contains(member))
                                 .toList()
                         : List.of();
-        updateQuarantine(!isCheckComplete && waitedNanos < TIMEOUT_NANOS);
+        updateSharing(previous.isQuarantined());
         if (isCheckComplete && !wasComplete) {
             port.onCheckComplete();
         }
-        // Without this time, the directory would pass for a new one.
-        if (isConfirmed() && !returnCheck.applies() && currentAtSavedNanos == null) {
+        if (next.action() == Action.REPAIR && loss == Loss.NONE) {
+            recordLoss();
+        } else if (next.isCurrent() && currentAtSavedNanos == null && isFirstSaveUrgent()) {
             currentAtSavedNanos = environment.nanos();
             witness.save();
         }
     }
 
-    /** One member may know of the rollback, and only another one of the purge. */
-    private void updateQuarantine(boolean awaitsReplies) {
-        boolean wasQuarantined = isQuarantined;
-        isQuarantined = awaitsReplies && returnCheck.isInDoubt();
+    /** Until then, the directory would pass for a new one, or wait for all members again. */
+    private boolean isFirstSaveUrgent() {
+        return !check.hasPast() || check.awaitsAllMembers();
+    }
+
+    private Verdict currentVerdict(List<NodeId> others) {
+        return check.verdict(
+                replies.values(),
+                new Members(
+                        others,
+                        new TreeSet<>(others.stream().filter(port::isRemoved).toList()),
+                        disconnectedMembers,
+                        otherRegisteredDirectory()),
+                new Progress(
+                        environment.nanos() - startedNanos,
+                        isTrusted,
+                        loss == Loss.RECORDED,
+                        isCheckComplete));
+    }
+
+    private void onRisk(Risk risk) {
+        switch (risk) {
+            case ACCEPTED -> {
+                acceptance = new Acceptance(copyId(), environment.wallMillis());
+                witness.save();
+                port.recordEvent(Event.OLD_COPY_ACCEPTED);
+            }
+            case UNKNOWN -> port.recordEvent(Event.OLD_COPY_UNCHECKED);
+            case NONE -> {}
+        }
+    }
+
+    private void recordLoss() {
+        loss = Loss.RECORDING;
+        port.onDataLossDetected(() -> {
+            loss = Loss.RECORDED;
+            witness.save();
+            replies.keySet().forEach(this::sendWitnessRequest);
+            updateStatus();
+        });
+    }
+
+    private void updateSharing(boolean wasQuarantined) {
         Set<NodeId> unchecked = new TreeSet<>(uncheckedMembers);
-        boolean hasShrunk = unchecked.removeAll(respondedMembers);
+        boolean hasShrunk = unchecked.removeAll(replies.keySet());
         uncheckedMembers = Set.copyOf(unchecked);
-        if (!isQuarantined && (wasQuarantined || hasShrunk)) {
+        if (!verdict.isQuarantined() && (wasQuarantined || hasShrunk)) {
             port.onSharingAllowed();
         }
     }
@@ -431,9 +496,10 @@ public final class RollbackGuard implements RollbackWitnesses {
 
     private void checkpointPeriodically() {
         environment.schedule(CHECKPOINT_INTERVAL_NANOS, this::checkpointPeriodically);
+        watermark.readClocks();
         if (port.position() > checkpointPosition) {
             takeCheckpoint();
-        } else if (isConfirmed()
+        } else if (verdict.isCurrent()
                 && (currentAtSavedNanos == null
                         || environment.nanos() - currentAtSavedNanos >= IDLE_SAVE_NANOS)) {
             witness.save();
@@ -452,30 +518,57 @@ public final class RollbackGuard implements RollbackWitnesses {
         savingCheckpoint = checkpoint;
         RunHistory history =
                 current.withLocalRun(
-                        new ProcessRun(runId, checkpoint, ProcessRun.RUNNING_POSITION, runOrder));
-        if (isConfirmed()) {
+                                new ProcessRun(
+                                        inputs.runId(),
+                                        checkpoint,
+                                        ProcessRun.RUNNING_POSITION,
+                                        runOrder))
+                        .withPurges(purgeHistory());
+        if (verdict.isCurrent()) {
             currentAtSavedNanos = environment.nanos();
-            long currentAtMillis = port.currentAtMillis();
-            if (currentAtMillis > 0) {
-                history = history.withCurrentAt(currentAtMillis);
-            } else if (history.currentAtMillis() == 0) {
-                // A joining node has records too, but none from before its first start.
-                long firstRunOrder = history.localRuns().getFirst().runOrder();
-                long bornMillis = Math.min(firstRunOrder, environment.wallMillis());
-                history = history.withCurrentAt(Math.max(1, bornMillis));
-            }
+            history = history.withCurrentAt(advancedCurrentAt(history));
+        } else if (verdict.action() == Action.REFUSE) {
+            // A late reply can refuse a directory that has served.
+            history = history.withCurrentAt(check.history().currentAtMillis());
         }
-        return switch (stage) {
-            case COPIED, RECORDING_LOSS -> history;
-            case PRESUMED_CURRENT -> history.withFileIdentity(fileIdentity);
-            case LOSS_RECORDED -> {
-                for (ProcessRun lostRun : lostRuns) {
-                    history = history.withLocalRun(lostRun);
-                }
-                lostRuns.clear();
-                yield history.withMinCheckedOrder(runOrder).withFileIdentity(fileIdentity);
+        if (loss == Loss.RECORDED) {
+            for (ProcessRun lostRun : check.lostRuns(replies.values())) {
+                history = history.withLocalRun(lostRun);
             }
-        };
+            history = history.withMinCheckedOrder(runOrder);
+        }
+        boolean isChecked =
+                loss == Loss.RECORDED
+                        || (loss == Loss.NONE && (isCheckComplete || isTrusted || !check.isCopy()));
+        return isChecked ? history.withFileIdentity(inputs.fileIdentity()) : history;
+    }
+
+    private long advancedCurrentAt(RunHistory history) {
+        OptionalLong lagMillis = port.lagMillis();
+        long currentAtMillis = history.currentAtMillis();
+        if (lagMillis.isPresent()) {
+            return Math.max(currentAtMillis, watermark.nowMillis() - lagMillis.getAsLong());
+        }
+        // A new directory has no records from before its first start.
+        long firstRunOrder = history.localRuns().getFirst().runOrder();
+        return currentAtMillis > 0
+                ? currentAtMillis
+                : Math.max(1, watermark.toPurgeTime(firstRunOrder));
+    }
+
+    /**
+     * A directory that may yet be refused keeps its own watermark. If the other members are then
+     * rolled back too, it must not confront them with purges that have been undone.
+     */
+    private PurgeHistory purgeHistory() {
+        PurgeHistory atStart = check.history().purges();
+        boolean isAdmitted = verdict.isCurrent() || !check.hasPast();
+        return new PurgeHistory(
+                watermark.readClocks(),
+                isAdmitted ? watermark.millis() : atStart.watermarkMillis(),
+                verdict.refusal() instanceof Refusal.Outdated
+                        || (atStart.wasRefused() && !verdict.isCurrent()),
+                acceptance);
     }
 
     private void onSaved() {
@@ -483,7 +576,7 @@ public final class RollbackGuard implements RollbackWitnesses {
         long writtenCheckpoint = savingCheckpoint;
         if (!isRunSaved) {
             isRunSaved = true;
-            respondedMembers.forEach(this::sendWitnessRequest);
+            replies.keySet().forEach(this::sendWitnessRequest);
             updateStatus();
         }
         if (writtenCheckpoint > savedCheckpoint) {
@@ -495,7 +588,6 @@ public final class RollbackGuard implements RollbackWitnesses {
     /** Sends the checkpoint to a few random members that have stored this run. */
     private void announceCheckpoint() {
         List<NodeId> members = new ArrayList<>(membersStoringThisRun);
-        members.retainAll(respondedMembers);
         members.removeAll(disconnectedMembers);
         for (int i = 0; i < CHECKPOINT_FANOUT && !members.isEmpty(); i++) {
             sendWitnessRequest(members.remove(environment.random().nextInt(members.size())));

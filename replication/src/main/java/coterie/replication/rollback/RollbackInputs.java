@@ -1,7 +1,6 @@
 package coterie.replication.rollback;
 
 import coterie.replication.shard.StateStore;
-import java.util.function.LongSupplier;
 
 /**
  * The inputs from which a starting node detects whether its data directory was rolled back.
@@ -12,8 +11,10 @@ import java.util.function.LongSupplier;
  * @param store persists the history
  * @param directoryId the directory's id, as the cluster metadata registers it
  * @param isReadmitted whether an operator lets the directory displace a younger one
- * @param purgedUpToMillis supplies the latest wall time at which a tombstone that this node has
- *     purged may have been stored, or 0
+ * @param acceptedCopyId the {@link RunHistory#copyId} of a copy that an operator lets serve even if
+ *     it is outdated, or 0
+ * @param guessedPurgeMillis what a release before 0.9.0 kept instead of a {@link PurgeWatermark},
+ *     or 0
  */
 public record RollbackInputs(
         long runId,
@@ -22,15 +23,24 @@ public record RollbackInputs(
         StateStore store,
         long directoryId,
         boolean isReadmitted,
-        LongSupplier purgedUpToMillis) {
+        long acceptedCopyId,
+        long guessedPurgeMillis) {
 
-    /** For a node that registers no directory, and reports no purges. */
+    /** For a node that registers no directory. */
     public RollbackInputs(long runId, RunHistory history, long fileIdentity, StateStore store) {
-        this(runId, history, fileIdentity, store, 0, false, () -> 0);
+        this(runId, history, fileIdentity, store, 0, false, 0, 0);
     }
 
     /** Whether the directory's files have been copied since the node last ran. */
     boolean isCopiedDirectory() {
         return history.fileIdentity() != 0 && history.fileIdentity() != fileIdentity;
+    }
+
+    /** An acceptance also holds if the node stopped before it could become current. */
+    boolean isAccepted() {
+        PurgeHistory.Acceptance earlier = history.purges().acceptance();
+        return history.copyId() > 0
+                && (history.copyId() == acceptedCopyId
+                        || (earlier != null && history.copyId() == earlier.copyId()));
     }
 }

@@ -1,8 +1,10 @@
 package coterie.replication.rollback;
 
 import coterie.replication.membership.metadata.MemberDirectories.Registration;
+import coterie.replication.shard.Event;
 import coterie.ring.NodeId;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** What the {@link RollbackGuard} needs from its node. */
@@ -21,16 +23,22 @@ public interface RollbackPort {
     @Nullable Registration registeredDirectory();
 
     /**
-     * The wall time up to which a copy of the directory would have every tombstone that concerns
-     * it, or 0 if that is unknown. Hints and records that await a handover get no tombstones.
+     * A copy of the directory would have every tombstone that concerns it, except those of the last
+     * so many milliseconds. Hints and records that await a handover get no tombstones. Empty if
+     * that is unknown.
      */
-    long currentAtMillis();
+    OptionalLong lagMillis();
+
+    /** The wall time at which the request behind the oldest hint may have begun, if any. */
+    OptionalLong oldestHintedRequestMillis();
 
     /** Called when {@link RollbackGuard#mayShareRecordsWith} has become true for a member. */
     void onSharingAllowed();
 
     /** Called when {@link RollbackGuard#isCheckComplete} has become true. */
     void onCheckComplete();
+
+    void recordEvent(Event event);
 
     /** Called at most once. The node shares no records from then on. */
     void onRefused(Refusal refusal);

@@ -22,15 +22,17 @@ import java.util.TreeMap;
  *     precede a data loss that has already been handled
  * @param fileIdentity the identity of the directory's files when it was last known to be current,
  *     or 0 if unknown
- * @param currentAtMillis the wall time up to which the directory is known to have every tombstone
- *     that this node received; 0 for a new directory, or {@link #UNRECORDED}
+ * @param currentAtMillis the {@linkplain PurgeClock purge time} up to which the directory is known
+ *     to have every tombstone that this node received; 0 for a new directory, or {@link
+ *     #UNRECORDED}
  */
 public record RunHistory(
         List<ProcessRun> localRuns,
         SortedMap<NodeId, List<ProcessRun>> peerRuns,
         long minCheckedOrder,
         long fileIdentity,
-        long currentAtMillis) {
+        long currentAtMillis,
+        PurgeHistory purges) {
 
     /** Older runs are no longer checked. */
     static final int MAX_LOCAL_RUNS = 64;
@@ -40,7 +42,7 @@ public record RunHistory(
 
     /** The history of a new directory. */
     public static final RunHistory NONE =
-            new RunHistory(List.of(), Collections.emptySortedMap(), 0, 0, 0);
+            new RunHistory(List.of(), Collections.emptySortedMap(), 0, 0, 0, PurgeHistory.NONE);
 
     /** The {@link #currentAtMillis} of a directory that last ran with a release before 0.8.0. */
     static final long UNRECORDED = -1;
@@ -63,7 +65,8 @@ public record RunHistory(
                 evictsOldest
                         ? Math.max(minCheckedOrder, localRuns.getFirst().runOrder() + 1)
                         : minCheckedOrder;
-        return new RunHistory(updated, peerRuns, newMinOrder, fileIdentity, currentAtMillis);
+        return new RunHistory(
+                updated, peerRuns, newMinOrder, fileIdentity, currentAtMillis, purges);
     }
 
     RunHistory withPeerRun(NodeId member, ProcessRun run) {
@@ -71,7 +74,8 @@ public record RunHistory(
         updated.put(
                 member,
                 addOrMerge(updated.getOrDefault(member, List.of()), run, MAX_RUNS_PER_PEER));
-        return new RunHistory(localRuns, updated, minCheckedOrder, fileIdentity, currentAtMillis);
+        return new RunHistory(
+                localRuns, updated, minCheckedOrder, fileIdentity, currentAtMillis, purges);
     }
 
     /** A known run keeps its index, so that a late message does not make it the latest. */
@@ -99,7 +103,8 @@ public record RunHistory(
                 peerRuns,
                 minCheckedOrder,
                 fileIdentity,
-                currentAtMillis);
+                currentAtMillis,
+                purges);
     }
 
     /** Returns a copy that no longer claims to contain the writes of runs below this order. */
@@ -109,15 +114,30 @@ public record RunHistory(
                 peerRuns,
                 Math.max(minCheckedOrder, order),
                 fileIdentity,
-                currentAtMillis);
+                currentAtMillis,
+                purges);
     }
 
     RunHistory withFileIdentity(long newIdentity) {
-        return new RunHistory(localRuns, peerRuns, minCheckedOrder, newIdentity, currentAtMillis);
+        return new RunHistory(
+                localRuns, peerRuns, minCheckedOrder, newIdentity, currentAtMillis, purges);
     }
 
     public RunHistory withCurrentAt(long millis) {
-        return new RunHistory(localRuns, peerRuns, minCheckedOrder, fileIdentity, millis);
+        return new RunHistory(localRuns, peerRuns, minCheckedOrder, fileIdentity, millis, purges);
+    }
+
+    public RunHistory withPurges(PurgeHistory newPurges) {
+        return new RunHistory(
+                localRuns, peerRuns, minCheckedOrder, fileIdentity, currentAtMillis, newPurges);
+    }
+
+    /**
+     * Tells this copy of the directory from later ones. It changes as soon as the directory serves,
+     * so that an acceptance which stays in the settings covers no other copy.
+     */
+    public long copyId() {
+        return currentAtMillis;
     }
 
     /**
@@ -153,7 +173,8 @@ public record RunHistory(
     RunHistory retainMembers(List<NodeId> members) {
         TreeMap<NodeId, List<ProcessRun>> remaining = new TreeMap<>(peerRuns);
         remaining.keySet().retainAll(members);
-        return new RunHistory(localRuns, remaining, minCheckedOrder, fileIdentity, currentAtMillis);
+        return new RunHistory(
+                localRuns, remaining, minCheckedOrder, fileIdentity, currentAtMillis, purges);
     }
 
     /** Returns {@link ProcessRun#NONE} if no run of the member is recorded. */
@@ -202,6 +223,7 @@ public record RunHistory(
         writePositions(out, localRuns);
         peerRuns.values().forEach(runs -> writePositions(out, runs));
         out.u64(currentAtMillis);
+        purges.encode(out);
         return out.toBytes();
     }
 
@@ -237,7 +259,7 @@ public record RunHistory(
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
         if (in.remaining() == 0) {
-            return new RunHistory(localRuns, peerRuns, 0, 0, UNRECORDED);
+            return new RunHistory(localRuns, peerRuns, 0, 0, UNRECORDED, PurgeHistory.NONE);
         }
         long minCheckedOrder = in.u64();
         long fileIdentity = in.u64();
@@ -246,7 +268,9 @@ public record RunHistory(
             member.setValue(readPositions(in, member.getValue()));
         }
         long currentAtMillis = in.remaining() == 0 ? UNRECORDED : in.u64();
-        return new RunHistory(localRuns, peerRuns, minCheckedOrder, fileIdentity, currentAtMillis);
+        PurgeHistory purges = in.remaining() == 0 ? PurgeHistory.NONE : PurgeHistory.decode(in);
+        return new RunHistory(
+                localRuns, peerRuns, minCheckedOrder, fileIdentity, currentAtMillis, purges);
     }
 
     private static List<ProcessRun> readRuns(Input in, long position) throws MalformedException {

@@ -3,6 +3,7 @@ package coterie.replication.rollback;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.PurgeReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
@@ -12,13 +13,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Stores the progress of the other members, so that they can detect their own rollbacks. It is the
- * only writer of the {@link RunHistory}, which also holds this node's runs.
+ * Stores the progress of the other members and the {@link PurgeWatermark}, so that they can detect
+ * their own rollbacks, and whether those are harmful. It is the only writer of the {@link
+ * RunHistory}, which also holds this node's runs.
  */
 final class Witness {
 
@@ -28,7 +29,8 @@ final class Witness {
     private final Environment environment;
     private final Supplier<Epoch> epoch;
     private final StateStore store;
-    private final LongSupplier purgedUpToMillis;
+    private final PurgeWatermark watermark;
+    private final long guessedPurgeMillis;
     private final UnaryOperator<RunHistory> beforeSave;
     private final Runnable afterSave;
     private final Set<NodeId> membersAwaitingReply = new TreeSet<>();
@@ -36,7 +38,8 @@ final class Witness {
     private RunHistory history;
     private boolean isSaving;
     private boolean needsAnotherSave;
-    private boolean isPositionSaveScheduled;
+    private boolean isSaveScheduled;
+    private boolean hasUnsavedWatermark;
 
     /**
      * @param beforeSave adds this node's own runs to each history that is saved
@@ -47,12 +50,14 @@ final class Witness {
             Supplier<Epoch> epoch,
             RollbackInputs inputs,
             RunHistory history,
+            PurgeWatermark watermark,
             UnaryOperator<RunHistory> beforeSave,
             Runnable afterSave) {
         this.environment = environment;
         this.epoch = epoch;
         this.store = inputs.store();
-        this.purgedUpToMillis = inputs.purgedUpToMillis();
+        this.watermark = watermark;
+        this.guessedPurgeMillis = inputs.guessedPurgeMillis();
         this.history = history;
         this.beforeSave = beforeSave;
         this.afterSave = afterSave;
@@ -64,6 +69,7 @@ final class Witness {
      * disk.
      */
     void onMessage(NodeId from, WitnessRequest request) {
+        onPurgeReport(request.purges());
         if (request.runId() == ProcessRun.NONE.id()) {
             sendWitnessReply(from);
             return;
@@ -88,10 +94,7 @@ final class Witness {
 
     /** A member reports its position. That happens with most writes, so saves are batched. */
     void onMessage(NodeId from, PositionReport report) {
-        if (!isPositionSaveScheduled) {
-            isPositionSaveScheduled = true;
-            environment.schedule(POSITION_SAVE_NANOS, this::savePositions);
-        }
+        scheduleSave();
         ProcessRun reported =
                 new ProcessRun(report.runId(), 0, report.position(), report.runOrder());
         unsavedPositions.merge(
@@ -103,9 +106,27 @@ final class Witness {
                                 : previous.runOrder() > latest.runOrder() ? previous : latest);
     }
 
-    private void savePositions() {
-        isPositionSaveScheduled = false;
-        if (!unsavedPositions.isEmpty()) {
+    /** A higher watermark is saved at once, but with the positions if purges follow each other. */
+    void onPurgeReport(PurgeReport report) {
+        if (watermark.merge(report)) {
+            hasUnsavedWatermark = true;
+            if (!isSaveScheduled) {
+                save();
+                scheduleSave();
+            }
+        }
+    }
+
+    private void scheduleSave() {
+        if (!isSaveScheduled) {
+            isSaveScheduled = true;
+            environment.schedule(POSITION_SAVE_NANOS, this::saveIfChanged);
+        }
+    }
+
+    private void saveIfChanged() {
+        isSaveScheduled = false;
+        if (hasUnsavedWatermark || !unsavedPositions.isEmpty()) {
             save();
         }
     }
@@ -129,7 +150,8 @@ final class Witness {
                         latestRun.checkpoint(),
                         latestRun.position(),
                         latestRun.runOrder(),
-                        purgedUpToMillis.getAsLong()));
+                        watermark.report(),
+                        guessedPurgeMillis));
     }
 
     void savePositionOf(NodeId member) {
@@ -149,6 +171,7 @@ final class Witness {
             return;
         }
         isSaving = true;
+        hasUnsavedWatermark = false;
         mergeReportedPositions();
         history = beforeSave.apply(history);
         List<NodeId> waitingMembers = List.copyOf(membersAwaitingReply);

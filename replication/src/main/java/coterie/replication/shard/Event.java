@@ -138,6 +138,12 @@ public enum Event {
     REPLANNED,
     /** This node's data directory was rolled back: peers remember a later state of it. */
     DATA_DIRECTORY_ROLLED_BACK("folder-rolled-back"),
+    /** An operator let this node serve from a copy that can bring deleted keys back. */
+    OLD_COPY_ACCEPTED,
+    /**
+     * This node serves from a copy that predates purges of which an older release kept no proof.
+     */
+    OLD_COPY_UNCHECKED,
     /** The replicas of a strong key were asked to vote. */
     STRONG_ROUND,
     /** A Paxos prepare phase was needed first, which costs a second round trip. */

@@ -56,6 +56,12 @@ public interface NodePort {
      */
     @Nullable RollbackWitnesses rollbackWitnesses();
 
+    /** The latest purge time, which all members share, at which the wall clock showed this. */
+    long toPurgeTime(long wallMillis);
+
+    /** Notes the purge of a tombstone that some replica stored at this purge time. */
+    void recordPurge(long storedAtMillis);
+
     /**
      * Proposes a command to the metadata log.
      *

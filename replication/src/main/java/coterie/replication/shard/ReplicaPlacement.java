@@ -143,6 +143,12 @@ public final class ReplicaPlacement {
         return change != null && change.step() == Step.BEGIN && !change.isCancelled();
     }
 
+    /** Whether the second ring gives this node records of the partition that the first does not. */
+    public boolean gains(PartitionId partition) {
+        return extraWriteReplicas(partition).position(self)
+                < readReplicas(partition).position(self);
+    }
+
     /** Whether this node is leaving in the current ring change, and must hand over its data now. */
     public boolean isHandingOver() {
         PendingRingChange change = rings.metadata().membership().pendingChange();

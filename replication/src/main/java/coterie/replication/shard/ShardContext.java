@@ -292,6 +292,16 @@ public final class ShardContext {
         node.publishOldestHintAge();
     }
 
+    /** See {@link NodePort#toPurgeTime}. */
+    public long toPurgeTime(long wallMillis) {
+        return node.toPurgeTime(wallMillis);
+    }
+
+    /** See {@link NodePort#recordPurge}. */
+    public void recordPurge(long storedAtMillis) {
+        node.recordPurge(storedAtMillis);
+    }
+
     /**
      * Executes a transaction step on the shard that owns its key. The listener is called on this
      * shard.

@@ -75,6 +75,7 @@ public final class ScriptedCluster {
     private final SortedMap<NodeId, SimulatedDisk> disks = new TreeMap<>();
     private final SortedMap<NodeId, byte[]> runHistories = new TreeMap<>();
     private final SortedMap<NodeId, Long> fileIdentities = new TreeMap<>();
+    private final SortedMap<NodeId, Long> acceptedCopyIds = new TreeMap<>();
     private final SortedMap<NodeId, RunningNode> runningNodes = new TreeMap<>();
     private final Set<NodeId> isolated = new TreeSet<>();
     private final List<Event> events = new ArrayList<>();
@@ -171,7 +172,11 @@ public final class ScriptedCluster {
                                     environment.random().nextLong(),
                                     runHistoryOf(self),
                                     fileIdentities.getOrDefault(self, 1L),
-                                    this::save));
+                                    this::save,
+                                    0,
+                                    false,
+                                    acceptedCopyIds.getOrDefault(self, 0L),
+                                    0));
         }
 
         private void save(byte[] state, Runnable onDurable) {
@@ -264,6 +269,11 @@ public final class ScriptedCluster {
     public void restoreDirectory(String name, DirectoryCopy copy) {
         disks.put(id(name), copy.disk().copy());
         runHistories.put(id(name), copy.runHistory());
+    }
+
+    /** Lets the node's later starts serve from this copy, even if it is outdated. */
+    public void acceptOldCopy(String name, long copyId) {
+        acceptedCopyIds.put(id(name), copyId);
     }
 
     /**

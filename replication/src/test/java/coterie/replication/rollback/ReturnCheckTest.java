@@ -3,30 +3,63 @@ package coterie.replication.rollback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.MemberDirectories.Registration;
+import coterie.replication.rollback.ReturnCheck.Action;
+import coterie.replication.rollback.ReturnCheck.Members;
+import coterie.replication.rollback.ReturnCheck.Progress;
+import coterie.replication.rollback.ReturnCheck.Reply;
+import coterie.replication.rollback.ReturnCheck.Risk;
+import coterie.replication.rollback.ReturnCheck.Verdict;
 import coterie.ring.NodeId;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ReturnCheckTest {
 
-    private static final NodeId PEER = new NodeId("n2");
+    private static final NodeId N2 = new NodeId("n2");
+    private static final NodeId N3 = new NodeId("n3");
+    private static final NodeId N4 = new NodeId("n4");
+    private static final List<NodeId> OTHERS = List.of(N2, N3, N4);
+    private static final long SECOND = 1_000_000_000L;
     private static final long CURRENT_AT = 1_000;
     private static final ProcessRun OWN = new ProcessRun(7, 3, 50, 500);
-    private static final ProcessRun LATER_CHECKPOINT = new ProcessRun(7, 4, 60, 500);
+    private static final ProcessRun LATER = new ProcessRun(7, 4, 60, 500);
     private static final RunHistory HISTORY =
             RunHistory.NONE.withLocalRun(OWN).withCurrentAt(CURRENT_AT);
+    private static final Progress AT_FIRST = new Progress(0, false, false, false);
 
-    private static Registration registeredAt(long millis) {
-        return new Registration(42, millis, List.of());
+    /** Takes words from "copy", "readmitted", "accepted", "refused" and "new". */
+    private static ReturnCheck check(String flags) {
+        RunHistory history =
+                flags.contains("refused")
+                        ? HISTORY.withPurges(PurgeHistory.NONE.withRefusal())
+                        : HISTORY;
+        return new ReturnCheck(
+                history,
+                flags.contains("new") ? 0 : CURRENT_AT,
+                flags.contains("copy"),
+                flags.contains("readmitted"),
+                flags.contains("accepted"));
     }
 
-    private static String verdict(ReturnCheck check, boolean isAnotherRegistered) {
-        return switch (check.refusal(isAnotherRegistered ? registeredAt(400) : null)) {
-            case null -> "serves";
+    private static Members members(List<NodeId> others, @Nullable Registration otherDirectory) {
+        return new Members(others, Set.of(), Set.of(), otherDirectory);
+    }
+
+    private static Reply reply(NodeId member, ProcessRun witnessed, long watermark) {
+        return new Reply(member, witnessed, watermark, 0, false);
+    }
+
+    private static String describe(Verdict verdict) {
+        return switch (verdict.refusal()) {
+            case null -> verdict.action().name();
             case Refusal.Outdated _ -> "outdated";
             case Refusal.Replaced _ -> "replaced";
         };
@@ -36,18 +69,25 @@ class ReturnCheckTest {
     @CsvSource(
             textBlock =
                     """
-                    a restart after purges,              7, 3, 50, 500, 2000, false, false, serves
-                    a lost end of the log,               7, 3, 51, 500, 2000, false, false, serves
-                    a snapshot before any purge,         7, 4, 60, 500,  999, false, false, serves
-                    a snapshot before a purge,           7, 4, 60, 500, 1000, false, false, outdated
-                    a copy from an earlier run,          8, 0,  0, 600,  999, false, false, serves
-                    such a copy before a purge,          8, 0,  0, 600, 1000, false, false, outdated
-                    an unrecorded older directory,       8, 0,  0, 600,    0, true,  false, replaced
-                    an unrecorded younger directory,     8, 0,  0, 400,    0, true,  false, serves
-                    a snapshot of an unrecorded one,     7, 4, 60, 500,    0, true,  false, serves
-                    a readmitted directory,              8, 0,  0, 600,  999, true,  true,  serves
-                    a readmitted one before a purge,     8, 0,  0, 600, 1000, true,  true,  outdated
-                    the same if no member remembers it,  0, 0,  0,   0, 1000, true,  true,  outdated
+                    a restart after purges,             7, 3, 50, 500, 2000,   0, -,          SERVE
+                    a lost end of the log,              7, 3, 51, 500, 2000,   0, -,          REPAIR
+                    a snapshot before any purge,        7, 4, 60, 500,  999,   0, -,          REPAIR
+                    a snapshot before a purge,          7, 4, 60, 500, 1000,   0, -,          outdated
+                    the same if accepted,               7, 4, 60, 500, 1000,   0, accepted,   REPAIR
+                    a copy from an earlier run,         8, 0,  0, 600,  999,   0, -,          REPAIR
+                    such a copy before a purge,         8, 0,  0, 600, 1000,   0, -,          outdated
+                    an unrecorded older directory,      8, 0,  0, 600,    0, 400, -,          replaced
+                    the same if accepted,               8, 0,  0, 600, 1000, 400, accepted,   replaced
+                    an unrecorded younger directory,    8, 0,  0, 400,    0, 400, -,          REPAIR
+                    a snapshot of an unrecorded one,    7, 4, 60, 500,    0, 400, -,          REPAIR
+                    a later registration,               0, 0,  0,   0,    0, 501, -,          replaced
+                    a simultaneous registration,        0, 0,  0,   0,    0, 500, -,          SERVE
+                    a readmitted directory,             8, 0,  0, 600,  999, 501, readmitted, REPAIR
+                    a readmitted one before a purge,    8, 0,  0, 600, 1000, 400, readmitted, outdated
+                    the same if no member remembers it, 0, 0,  0,   0, 1000, 400, readmitted, outdated
+                    a refused one that nobody knows,    0, 0,  0,   0, 1000,   0, refused,    outdated
+                    a refused one without evidence,     7, 3, 50, 500,  999,   0, refused,    SERVE
+                    a new directory,                    8, 0,  0, 600, 2000, 501, new,        REPAIR
                     """)
     void oneReplyDecides(
             String situation,
@@ -55,70 +95,175 @@ class ReturnCheckTest {
             long checkpoint,
             long position,
             long order,
-            long purgedUpTo,
-            boolean isAnotherRegistered,
-            boolean isReadmitted,
+            long watermark,
+            long registeredAt,
+            String flags,
             String expected) {
-        ReturnCheck check = new ReturnCheck(HISTORY, isReadmitted);
+        Reply reply = reply(N2, new ProcessRun(runId, checkpoint, position, order), watermark);
+        Registration other =
+                registeredAt == 0 ? null : new Registration(42, registeredAt, List.of());
 
-        check.onReply(PEER, new ProcessRun(runId, checkpoint, position, order), purgedUpTo, false);
+        Verdict verdict =
+                check(flags).verdict(List.of(reply), members(List.of(N2), other), AT_FIRST);
 
-        assertThat(verdict(check, isAnotherRegistered)).as(situation).isEqualTo(expected);
+        assertThat(describe(verdict)).as(situation).isEqualTo(expected);
+        assertThat(verdict.isCurrent()).isEqualTo(expected.equals("SERVE"));
+    }
+
+    /** Each reply may show the rollback, the purge, both or neither. */
+    @ParameterizedTest
+    @CsvSource({"-", "copy", "refused", "readmitted", "copy accepted"})
+    void everyOrderOfThreeRepliesGivesTheSameVerdictAndSharesNothingInDoubt(String flags) {
+        ReturnCheck check = check(flags);
+        boolean isKnownAsOld = flags.equals("refused") || flags.equals("readmitted");
+        for (int knowledge = 0; knowledge < 64; knowledge++) {
+            for (String order : List.of("012", "021", "102", "120", "201", "210")) {
+                List<Reply> replies = new ArrayList<>();
+                boolean showsRollback = false;
+                boolean showsPurge = false;
+                for (int member : order.chars().map(digit -> digit - '0').toArray()) {
+                    boolean rollback = (knowledge >> (2 * member) & 1) != 0;
+                    boolean purge = (knowledge >> (2 * member) & 2) != 0;
+                    replies.add(
+                            reply(OTHERS.get(member), rollback ? LATER : OWN, purge ? 2_000 : 0));
+                    showsRollback |= rollback;
+                    showsPurge |= purge;
+
+                    Verdict verdict =
+                            check.verdict(
+                                    replies,
+                                    members(OTHERS, null),
+                                    new Progress(0, false, true, false));
+
+                    boolean isOld = showsRollback || isKnownAsOld;
+                    boolean isGuarded = !flags.contains("accepted");
+                    Action expected = replies.size() == 3 ? Action.SERVE : Action.HOLD;
+                    expected = isGuarded && isOld && showsPurge ? Action.REFUSE : expected;
+                    assertThat(verdict.action()).as("%s", replies).isEqualTo(expected);
+                    assertThat(verdict.isCurrent()).isEqualTo(expected == Action.SERVE);
+                    assertThat(verdict.isQuarantined())
+                            .isEqualTo(
+                                    isGuarded && expected != Action.SERVE && (isOld || showsPurge));
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(
+            textBlock =
+                    """
+                    a member is slow,               -,                0, slow,         HOLD
+                    still slow,                     -,                4, slow,         HOLD
+                    it has timed out,               -,                5, slow,         SERVE
+                    it has just disconnected,       -,                0, disconnected, HOLD
+                    it stays disconnected,          -,                1, disconnected, SERVE
+                    a copy waits without a limit,   copy,            99, disconnected, HOLD
+                    but not for a dead member,      copy,             5, removed,      SERVE
+                    nor once it is trusted,         copy,             5, trusted,      SERVE
+                    nor for a member that is new,   copy,            99, served,       SERVE
+                    a refused directory waits too,  refused,         99, disconnected, HOLD
+                    unless it is accepted,          refused accepted, 5, slow,         SERVE
+                    """)
+    void missingReplyHoldsTheNode(
+            String situation, String flags, long seconds, String state, Action expected) {
+        Members members =
+                new Members(
+                        List.of(N2, N3),
+                        state.equals("removed") ? Set.of(N3) : Set.of(),
+                        state.equals("disconnected") ? Set.of(N3) : Set.of(),
+                        null);
+        Progress progress =
+                new Progress(
+                        seconds * SECOND, state.equals("trusted"), false, state.equals("served"));
+
+        Verdict verdict = check(flags).verdict(List.of(reply(N2, OWN, 0)), members, progress);
+
+        assertThat(verdict.action()).as(situation).isEqualTo(expected);
+        assertThat(verdict.awaited())
+                .isEqualTo(expected == Action.HOLD && !flags.equals("-") ? List.of(N3) : List.of());
     }
 
     @Test
-    void oneMemberMayKnowTheRollbackAndAnotherThePurge() {
-        ReturnCheck check = new ReturnCheck(HISTORY, false);
-        check.onReply(PEER, OWN, CURRENT_AT, false);
-        assertThat(check.isInDoubt()).isTrue();
+    void oneWitnessEndsTheWaitOfACopyButNotOfARefusedDirectory() {
+        List<Reply> replies = List.of(reply(N2, LATER, 0));
+        Progress timedOut = new Progress(9 * SECOND, false, false, false);
 
-        check.onReply(new NodeId("n3"), LATER_CHECKPOINT, 0, false);
+        Verdict copy = check("copy").verdict(replies, members(OTHERS, null), timedOut);
+        Verdict refused = check("refused").verdict(replies, members(OTHERS, null), timedOut);
 
-        assertThat(check.refusal(null)).isEqualTo(new Refusal.Outdated(CURRENT_AT, PEER));
+        assertThat(copy.action()).isEqualTo(Action.REPAIR);
+        assertThat(copy.isQuarantined()).isFalse();
+        assertThat(refused.action()).isEqualTo(Action.HOLD);
+        assertThat(refused.isQuarantined()).isTrue();
     }
 
     @Test
-    void memberWithANewDiskDoesNotStopANodeThatServes() {
-        ReturnCheck check = new ReturnCheck(HISTORY, false);
-        check.onReply(PEER, LATER_CHECKPOINT, 0, false);
+    void timeoutAloneNeverMakesADirectoryCurrent() {
+        Progress timedOut = new Progress(9 * SECOND, false, false, false);
 
-        check.onReply(new NodeId("n3"), ProcessRun.NONE, CURRENT_AT, true);
-        assertThat(verdict(check, false)).isEqualTo("serves");
+        Verdict isolated = check("-").verdict(List.of(), members(OTHERS, null), timedOut);
+        Verdict single = check("-").verdict(List.of(), members(List.of(), null), AT_FIRST);
 
-        check.onReply(new NodeId("n4"), LATER_CHECKPOINT, CURRENT_AT, true);
-        assertThat(verdict(check, false)).isEqualTo("outdated");
+        assertThat(isolated.action()).isEqualTo(Action.SERVE);
+        assertThat(isolated.isCurrent()).isFalse();
+        assertThat(single.isCurrent()).isTrue();
     }
 
     @Test
-    void laterRegistrationNeedsNoWitness() {
-        Registration later = registeredAt(OWN.runOrder() + 1);
+    void memberThatJoinedLaterRefusesOnlyIfItRemembersTheLostProgress() {
+        Reply first = reply(N2, LATER, 0);
+        Progress serving = new Progress(9 * SECOND, false, true, true);
+        Reply joined = new Reply(N3, ProcessRun.NONE, 2_000, 2_000, true);
+        Reply witness = new Reply(N4, LATER, 1_500, 0, true);
 
-        assertThat(new ReturnCheck(HISTORY, false).refusal(later))
-                .isEqualTo(new Refusal.Replaced());
-        assertThat(new ReturnCheck(HISTORY, false).refusal(registeredAt(OWN.runOrder()))).isNull();
-        assertThat(new ReturnCheck(HISTORY, true).refusal(later)).as("readmitted").isNull();
-        assertThat(new ReturnCheck(HISTORY.withCurrentAt(0), false).refusal(later))
-                .as("new")
-                .isNull();
+        Verdict verdict =
+                check("-").verdict(List.of(first, joined), members(OTHERS, null), serving);
+        assertThat(verdict.action()).isEqualTo(Action.SERVE);
+        assertThat(verdict.risk()).isEqualTo(Risk.NONE);
+
+        assertThat(
+                        check("-")
+                                .verdict(
+                                        List.of(first, joined, witness),
+                                        members(OTHERS, null),
+                                        serving)
+                                .refusal())
+                .isEqualTo(new Refusal.Outdated(CURRENT_AT, CURRENT_AT, 1_500, N4, false));
     }
 
-    @Test
-    void newDirectoryIsNeverRefused() {
-        ReturnCheck check = new ReturnCheck(RunHistory.NONE.withLocalRun(OWN), false);
+    @ParameterizedTest
+    @CsvSource({
+        "-,                4,    0, 1000, UNKNOWN",
+        "-,                4,    0,  999, NONE",
+        "-,                3,    0, 1000, NONE",
+        "accepted,         4, 1000,    0, ACCEPTED",
+        "accepted,         4,  999,    0, NONE",
+        "accepted refused, 3,    0,    0, ACCEPTED"
+    })
+    void guessOfAnOlderReleaseAndAnAcceptanceOnlyWarn(
+            String flags, long checkpoint, long watermark, long guess, Risk expected) {
+        Reply reply =
+                new Reply(N2, new ProcessRun(7, checkpoint, 50, 500), watermark, guess, false);
 
-        check.onReply(PEER, new ProcessRun(8, 0, 0, 600), Long.MAX_VALUE, false);
+        Verdict verdict =
+                check(flags).verdict(List.of(reply), members(List.of(N2), null), AT_FIRST);
 
-        assertThat(verdict(check, true)).isEqualTo("serves");
+        assertThat(verdict.refusal()).isNull();
+        assertThat(verdict.risk()).isEqualTo(expected);
     }
 
     @Test
     void historyOfAnOlderReleaseIsCurrentAsOfItsLastStartOrPurge() throws MalformedException {
-        byte[] bytes = HISTORY.withPeerRun(PEER, LATER_CHECKPOINT).encode();
-        RunHistory older = RunHistory.decode(Arrays.copyOf(bytes, bytes.length - Long.BYTES));
+        byte[] bytes = HISTORY.withPeerRun(N2, LATER).encode();
+        Output purges = new Output();
+        PurgeHistory.NONE.encode(purges);
+        byte[] of080 = Arrays.copyOf(bytes, bytes.length - purges.size());
+        RunHistory older = RunHistory.decode(Arrays.copyOf(of080, of080.length - Long.BYTES));
 
         assertThat(older.withEstimatedCurrentAt(0).currentAtMillis()).isEqualTo(501);
         assertThat(older.withEstimatedCurrentAt(800).currentAtMillis()).isEqualTo(800);
-        assertThat(RunHistory.decode(bytes).withEstimatedCurrentAt(2_000).currentAtMillis())
-                .isEqualTo(CURRENT_AT);
+        assertThat(RunHistory.decode(of080).withEstimatedCurrentAt(2_000))
+                .isEqualTo(RunHistory.decode(bytes));
     }
 }

@@ -3,9 +3,11 @@ package coterie.replication.rollback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.MemberDirectories.Registration;
+import coterie.replication.shard.Event;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.PurgeReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
@@ -15,6 +17,7 @@ import coterie.storage.testkit.VirtualTime;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -31,6 +34,7 @@ class RollbackGuardTest {
     private final List<Message> sentMessages = new ArrayList<>();
     private final List<Runnable> pendingSaves = new ArrayList<>();
     private final List<Runnable> pendingDataLossCallbacks = new ArrayList<>();
+    private final List<Event> events = new ArrayList<>();
     private final VirtualTime time = new VirtualTime();
     private byte[] disk = {};
     private List<NodeId> otherMembers = List.of(PEER);
@@ -60,8 +64,18 @@ class RollbackGuardTest {
         }
 
         @Override
-        public long currentAtMillis() {
-            return isRingChanging ? 0 : time.wallMillis();
+        public OptionalLong lagMillis() {
+            return isRingChanging ? OptionalLong.empty() : OptionalLong.of(0);
+        }
+
+        @Override
+        public OptionalLong oldestHintedRequestMillis() {
+            return OptionalLong.empty();
+        }
+
+        @Override
+        public void recordEvent(Event event) {
+            events.add(event);
         }
 
         @Override
@@ -122,21 +136,23 @@ class RollbackGuardTest {
         return RunHistory.decode(disk);
     }
 
-    private static WitnessRequest storeRequest(long runId, long checkpoint) {
+    private WitnessRequest storeRequest(long runId, long checkpoint) {
         return new WitnessRequest(
                 Epoch.FIRST,
                 runId,
                 checkpoint,
                 0,
-                runId == LOCAL_RUN_ID ? VirtualTime.START_WALL_MILLIS : 0);
+                runId == LOCAL_RUN_ID ? VirtualTime.START_WALL_MILLIS : 0,
+                new PurgeReport(time.wallMillis(), 0));
     }
 
-    private static WitnessRequest queryRequest() {
+    private WitnessRequest queryRequest() {
         return storeRequest(0, 0);
     }
 
-    private static WitnessReply witnessReply(long runId, long checkpoint) {
-        return new WitnessReply(Epoch.FIRST, runId, checkpoint, 0, 0);
+    private WitnessReply witnessReply(long runId, long checkpoint) {
+        return new WitnessReply(
+                Epoch.FIRST, runId, checkpoint, 0, 0, new PurgeReport(time.wallMillis(), 0), 0);
     }
 
     @Test
@@ -188,6 +204,50 @@ class RollbackGuardTest {
         guard.onMessage(PEER, witnessReply(0, 0));
 
         assertThat(completeSaves().currentAtMillis()).isEqualTo(VirtualTime.START_WALL_MILLIS);
+    }
+
+    @Test
+    void guessOfAnOlderReleaseIsReportedButNeitherRefusesNorSpreads() throws MalformedException {
+        RollbackGuard guard =
+                startGuard(
+                        RunHistory.NONE.withLocalRun(new ProcessRun(5, 2, 0, 0)).withCurrentAt(9));
+
+        guard.onMessage(PEER, new WitnessReply(Epoch.FIRST, 5, 3, 0, 0, PurgeReport.NONE, 9));
+        pendingDataLossCallbacks.getFirst().run();
+
+        assertThat(events).containsExactly(Event.OLD_COPY_UNCHECKED);
+        assertThat(guard.isCheckComplete()).isTrue();
+        assertThat(completeSaves().purges().watermarkMillis()).isZero();
+    }
+
+    @Test
+    void watermarkIsSavedAtOnceAndThenEverySecond() throws MalformedException {
+        RollbackGuard guard = startGuard(RunHistory.NONE);
+        completeSaves();
+
+        guard.onPurged(5);
+        guard.onPurged(7);
+        guard.onPurged(6);
+        assertThat(completeSaves().purges().watermarkMillis()).isEqualTo(5);
+
+        time.advanceMillis(1_000);
+        assertThat(completeSaves().purges().watermarkMillis()).isEqualTo(7);
+    }
+
+    @Test
+    void purgeTimeFollowsTheMembersAndSurvivesARestartButIgnoresNonsense()
+            throws MalformedException {
+        long ahead = time.wallMillis() + 1_000_000;
+        RollbackGuard guard = startGuard(RunHistory.NONE);
+
+        guard.onMessage(
+                PEER, new WitnessRequest(Epoch.FIRST, 5, 0, 0, 0, new PurgeReport(ahead, 0)));
+        guard.onPurged(Long.MAX_VALUE);
+
+        PurgeWatermark restarted = startGuard(completeSaves()).watermark();
+        assertThat(restarted.nowMillis()).isEqualTo(ahead);
+        assertThat(restarted.toWallTime(ahead - 5)).isEqualTo(time.wallMillis() - 5);
+        assertThat(restarted.millis()).isZero();
     }
 
     @Test

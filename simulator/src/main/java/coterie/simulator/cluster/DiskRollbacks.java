@@ -69,6 +69,8 @@ final class DiskRollbacks {
         }
         machine.crash();
         machine.restore(diskCopies, encodedRunHistory);
+        // Purges of keys outside the scenario are no concern of the checks.
+        machine.setAcceptsOldCopy(true);
         // A copy from before its takeover looks like a directory that has a successor.
         if (copiedDirectoryId != machine.directoryId().value() || !hadTakenOverAtCopy) {
             machine.readmit();
@@ -110,6 +112,11 @@ final class DiskRollbacks {
             restored.changeFileIdentity();
         }
         return restored;
+    }
+
+    /** The machine of which there is a copy, if any. */
+    @Nullable Machine copiedMachine() {
+        return copiedMachine;
     }
 
     /**

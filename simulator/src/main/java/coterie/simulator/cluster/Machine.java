@@ -74,8 +74,8 @@ final class Machine {
     private boolean isRollbackCheckPending;
     private boolean isReadmitted;
     private boolean isTakingOver;
-    private boolean reportsPurges;
-    private long purgedUpToMillis;
+    private boolean acceptsOldCopy;
+    private boolean isRefusedAsOutdated;
 
     /** As a real node does, it scrubs at each start after a salvage, until a pass has ended. */
     private boolean needsScrub;
@@ -113,6 +113,7 @@ final class Machine {
             cluster.scheduler().trace("start", id.value());
             cluster.hintChecker().checkStoredHints(this);
             stopping = false;
+            isRefusedAsOutdated = false;
             SimulatedProcess newProcess = new SimulatedProcess(cluster, this, random.split());
             process = newProcess;
             newProcess.start();
@@ -201,21 +202,22 @@ final class Machine {
         return isReadmitted;
     }
 
-    /**
-     * Makes the machine tell starting peers of its purges. Without that, they accept any copy of
-     * their directories, so {@link DiskRollbacks} restores only harmless ones.
-     */
-    void reportPurges() {
-        reportsPurges = true;
+    /** Whether its starts overrule a refusal of the directory as outdated. */
+    void setAcceptsOldCopy(boolean accepts) {
+        acceptsOldCopy = accepts;
     }
 
-    void recordPurge() {
-        long minAgeMillis = cluster.scenario().repairConfig().repair().tombstoneMinAgeMillis();
-        purgedUpToMillis = Math.max(purgedUpToMillis, wallMillis() - minAgeMillis);
+    long acceptedCopyId() {
+        return acceptsOldCopy ? storedRunHistory().copyId() : 0;
     }
 
-    long purgedUpToMillis() {
-        return reportsPurges ? purgedUpToMillis : 0;
+    void onRefusedAsOutdated() {
+        isRefusedAsOutdated = true;
+    }
+
+    /** Whether its latest process was refused because it could bring deleted keys back. */
+    boolean isRefusedAsOutdated() {
+        return isRefusedAsOutdated;
     }
 
     DirectoryId directoryId() {
@@ -425,6 +427,7 @@ final class Machine {
                                             random));
             disks.disk(shard).checkRecovered();
             needsScrub = true;
+            cluster.purges().onSalvage();
             return result;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

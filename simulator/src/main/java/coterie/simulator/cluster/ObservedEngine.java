@@ -76,7 +76,7 @@ final class ObservedEngine implements StorageEngine {
     public void update(List<CommitStep> steps) {
         Interceptor interceptor = cluster.interceptor();
         if (interceptor.isCheckedByTest(steps.getFirst().slot().key())) {
-            engine.update(steps.stream().map(step -> interceptor.alterStep(node, step)).toList());
+            commit(steps.stream().map(step -> interceptor.alterStep(node, step)).toList());
             return;
         }
         UpdateOutcome fakeOutcome = faults.fakeOutcome(steps.getFirst().update());
@@ -95,7 +95,11 @@ final class ObservedEngine implements StorageEngine {
                             observer));
             precedingWrite = step.update() instanceof CoordinatedWrite ? observer : precedingWrite;
         }
-        engine.update(observedSteps);
+        commit(observedSteps);
+    }
+
+    private void commit(List<CommitStep> steps) {
+        engine.update(steps.stream().map(cluster.purges()::observed).toList());
     }
 
     /** Receives each step of an update before the node does. */

@@ -66,6 +66,7 @@ final class SimulatedCluster {
     private final JoinSimulator joinSimulator;
     private final List<Consumer<NodeId>> dotListeners = new ArrayList<>();
     private final Map<Event, Integer> eventCounts = new EnumMap<>(Event.class);
+    private final PurgeLedger purges = new PurgeLedger(() -> scheduler().now());
     private final Set<CoverageEvent> coverageEvents = EnumSet.noneOf(CoverageEvent.class);
     private final Set<String> corruptedKeys = new TreeSet<>();
     private BooleanSupplier ringChangesPending = () -> false;
@@ -203,9 +204,6 @@ final class SimulatedCluster {
         eventCounts.merge(event, 1, Integer::sum);
         scheduler.trace(node + " event", event.name());
         observer.onEvent(node, event);
-        if (event == Event.TOMBSTONE_PURGED || event == Event.CONTEXT_PRUNED) {
-            machine(node).recordPurge();
-        }
         violations.require(
                 event != Event.REPLICAS_DIVERGED,
                 Rule.NO_NODE_BREAKS,
@@ -405,6 +403,10 @@ final class SimulatedCluster {
 
     void setInterceptor(Interceptor newInterceptor) {
         interceptor = newInterceptor;
+    }
+
+    PurgeLedger purges() {
+        return purges;
     }
 
     HintChecker hintChecker() {

@@ -100,8 +100,7 @@ final class SimulatedProcess {
         this.removal =
                 new SimulatedRemoval(
                         cluster.scheduler(),
-                        machine.id(),
-                        machine.removalDisk(),
+                        machine,
                         removalStore,
                         () -> runIfAlive(machine::retire));
         this.peerListener =
@@ -155,7 +154,8 @@ final class SimulatedProcess {
                 newStateStore(machine.runHistoryDisk(), random, "its run history"),
                 machine.directoryId().value(),
                 machine.isReadmitted(),
-                machine::purgedUpToMillis);
+                machine.acceptedCopyId(),
+                0);
     }
 
     void start() {

@@ -8,6 +8,7 @@ import coterie.ring.NodeId;
 final class SimulatedRemoval implements RemovalGuard.Host {
 
     private final TracedScheduler scheduler;
+    private final Machine machine;
     private final NodeId self;
     private final StateDisk disk;
     private final StateStore store;
@@ -15,14 +16,11 @@ final class SimulatedRemoval implements RemovalGuard.Host {
     private boolean isServing = true;
 
     SimulatedRemoval(
-            TracedScheduler scheduler,
-            NodeId self,
-            StateDisk disk,
-            StateStore store,
-            Runnable retire) {
+            TracedScheduler scheduler, Machine machine, StateStore store, Runnable retire) {
         this.scheduler = scheduler;
-        this.self = self;
-        this.disk = disk;
+        this.machine = machine;
+        this.self = machine.id();
+        this.disk = machine.removalDisk();
         this.store = store;
         this.retire = retire;
     }
@@ -41,6 +39,11 @@ final class SimulatedRemoval implements RemovalGuard.Host {
     @Override
     public void storeRemoval() {
         store.save(new byte[1], () -> {});
+    }
+
+    @Override
+    public void onOutdated() {
+        machine.onRefusedAsOutdated();
     }
 
     @Override

@@ -1,154 +1,40 @@
 package coterie.simulator.cluster;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.GetRequest;
-import coterie.replication.api.KeyWrite;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.WriteOptions;
-import coterie.replication.api.WriteOutcome;
 import coterie.replication.shard.Event;
-import coterie.replication.shard.HintSettings;
-import coterie.replication.shard.RepairSettings;
-import coterie.replication.testkit.VersionPlan;
 import coterie.replication.transport.message.ConsensusMessage;
-import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.Tombstone;
-import coterie.storage.version.Value;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A data directory from the past serves if it can, and otherwise spreads nothing and exits. */
-class OldDirectoryTest implements Interceptor {
+class OldDirectoryTest extends OldDirectoryCluster {
 
-    private static final long MIN_AGE_MILLIS = 30_000;
-
-    /** About as long as tombstones wait for their purge. */
-    private static final long PURGE_MILLIS = 6 * MIN_AGE_MILLIS;
-
-    private static final int KEYS = 12;
-    private static final Value VALUE = NamedValues.create("value", 0);
-
-    private interface Filter {
-        boolean drops(NodeId from, NodeId to, Message message);
-    }
-
-    private SimulatedCluster cluster;
     private Machine machine;
-    private Filter filter = (_, _, _) -> false;
 
     @Override
-    public boolean isCheckedByTest(Key key) {
-        return true;
-    }
-
-    @Override
-    public @Nullable Message alterOutgoing(NodeId from, NodeId to, Message message) {
-        return filter.drops(from, to, message) ? null : message;
-    }
-
-    private void start(long seed, int nodes) {
-        RepairSettings repair = new RepairSettings(true, 10_000, MIN_AGE_MILLIS);
-        Scenario scenario =
-                SickNodeCheck.scenario(seed, nodes, LatencyModel.VARIED, PlantedFault.NONE)
-                        .with(MembershipChurn.fixedRing(VersionPlan.LATEST))
-                        .with(new Scenario.RepairConfig(HintSettings.DEFAULT, 1 << 30, repair, 0));
-        cluster = SickNodeCheck.startCluster(scenario, new SplittableRandom(seed), this);
-        cluster.machines().forEach(Machine::reportPurges);
+    void start(long seed, int nodes) {
+        super.start(seed, nodes);
         machine = cluster.machines().getLast();
-    }
-
-    private void advance(long millis) {
-        cluster.scheduler().time().advanceMillis(millis);
-        assertThat(cluster.violations().toList()).isEmpty();
-    }
-
-    private int count(Event event) {
-        return cluster.eventCounts().getOrDefault(event, 0);
-    }
-
-    private static List<Key> keys(String bucket) {
-        return IntStream.range(0, KEYS)
-                .mapToObj(i -> Key.of(bucket, ("k" + i).getBytes(UTF_8)))
-                .toList();
-    }
-
-    private void write(String bucket, Value value) {
-        List<WriteOutcome> outcomes = new ArrayList<>();
-        WriteOptions overwrite = WriteOptions.DEFAULT.withOverwrite(true);
-        for (Key key : keys(bucket)) {
-            KeyWrite store = new KeyWrite.Store(value);
-            cluster.processes()
-                    .getFirst()
-                    .node()
-                    .ordinaryKeys()
-                    .put(
-                            new PutRequest(
-                                    key,
-                                    store,
-                                    null,
-                                    null,
-                                    overwrite,
-                                    SteadyLoad.TIMEOUT_NANOS,
-                                    null),
-                            outcomes::add);
-        }
-        advance(2_000);
-        assertThat(outcomes).hasSize(KEYS).allMatch(WriteOutcome.Written.class::isInstance);
     }
 
     /** Returns the action that rolls the machine back to this moment, and starts it. */
     private Runnable snapshot() {
-        List<SimulatedDisk> disks = machine.disks().copyAll();
-        byte[] history = machine.runHistoryDisk().read();
-        StateDisk log = new StateDisk(Objects.requireNonNull(machine.metadataLogDisk()).read());
+        Runnable restore = snapshot(machine);
         return () -> {
-            machine.crash();
-            machine.restore(disks, history);
-            machine.setMetadataLogDisk(log);
-            cluster.metadataChecker().resetProgress(machine.id());
+            restore.run();
             machine.start();
         };
-    }
-
-    /** Reads through every node, the starting one too, so that read repair has its chance. */
-    private void readFor(String bucket, long millis) {
-        for (long elapsed = 0; elapsed < millis; elapsed += 500) {
-            for (SimulatedProcess process : cluster.processes()) {
-                for (Key key : keys(bucket)) {
-                    process.node()
-                            .ordinaryKeys()
-                            .get(
-                                    new GetRequest(
-                                            key, null, null, null, null, SteadyLoad.TIMEOUT_NANOS),
-                                    _ -> {});
-                }
-            }
-            advance(500);
-        }
-    }
-
-    private long valuesInService(String bucket) {
-        return cluster.machines().stream()
-                .filter(other -> !other.isRetired())
-                .flatMap(other -> keys(bucket).stream().map(other::durableRecord))
-                .filter(lookup -> !lookup.siblings().isAbsent())
-                .count();
     }
 
     private Runnable snapshotBeforeAPurge() {
@@ -175,21 +61,6 @@ class OldDirectoryTest implements Interceptor {
 
         assertThat(machine.isRetired()).isTrue();
         assertThat(valuesInService("deleted")).isZero();
-    }
-
-    @Test
-    void snapshotWithAnOldHintIsAsOldAsTheHint() {
-        start(1, 3);
-        Machine absent = cluster.machines().get(1);
-        absent.crash();
-        machine = cluster.machines().getFirst();
-        write("deleted", VALUE);
-        advance(PURGE_MILLIS);
-        write("other", VALUE);
-        advance(10_000);
-
-        assertThat(machine.storedRunHistory().currentAtMillis())
-                .isLessThan(machine.wallMillis() - PURGE_MILLIS);
     }
 
     @Test

@@ -361,7 +361,7 @@ class IdentityProcessesTest {
     }
 
     @Test
-    void copyFromBeforeAPurgeExitsAndKeepsItsFiles() {
+    void copyFromBeforeAPurgeExitsUntilTheRiskIsAccepted() {
         String[] options = {
             "--cluster=" + clusterOption(0, 1),
             "--partitions=8",
@@ -370,7 +370,8 @@ class IdentityProcessesTest {
             "--anti-entropy.interval=1s"
         };
         NodeUnderTest n2 = launch("two", "n2", 1, options);
-        awaitReady(launch("one", "n1", 0, options), n2);
+        NodeUnderTest n1 = launch("one", "n1", 0, options);
+        awaitReady(n1, n2);
         assertThat(put(0, "k", "deleted", Map.of("Coterie-W", "all")).status()).isEqualTo(204);
         stop(n2);
         copy("two", "copy");
@@ -381,14 +382,34 @@ class IdentityProcessesTest {
                 "both have purged the tombstone", () -> hasPurged(0) && hasPurged(1));
         stop(n2);
 
+        String flag = "";
         for (int start = 0; start < 2; start++) {
             NodeUnderTest copy = launch("copy", "n2", 1, options);
             assertThat(copy.exitStatus()).isEqualTo(3);
             assertThat(copy.stderr()).contains("could bring deleted keys back", "--join");
+            flag = copy.stderr().replaceAll("(?s).*(--accept-old-copy) (\\w+).*", "$1=$2");
         }
 
         assertThat(client(0).get("/v1/kv/b/k?replica=n1").status()).isEqualTo(404);
         assertThat(directory.resolve("copy/shard-0")).isNotEmptyDirectory();
+
+        stop(n1);
+        NodeUnderTest alone = launch("copy", "n2", 1, options);
+        PartitionableCluster.await(
+                "it says what it waits for", () -> alone.stderr().contains("it waits for [n1]"));
+        assertThat(client(1).get("/health/ready").status()).isEqualTo(503);
+        n1 = launch("one", "n1", 0, options);
+        assertThat(alone.exitStatus()).isEqualTo(3);
+
+        options[1] = flag;
+        NodeUnderTest accepted = launch("copy", "n2", 1, options);
+        awaitReady(n1, accepted);
+        assertThat(run("status").out())
+                .contains("n2 was started from an old copy with --accept-old-copy");
+        assertThat(accepted.stderr()).contains("serves because of --accept-old-copy");
+        PartitionableCluster.await(
+                "the deleted key is back",
+                () -> client(0).get("/v1/kv/b/k?replica=n1").status() == 200);
     }
 
     private boolean hasPurged(int portIndex) {

@@ -166,6 +166,23 @@ final class MessageFields {
         return contexts;
     }
 
+    /** Writes a list of times as the last field, which is omitted if the list is empty. */
+    static void putTrailingTimes(Output out, List<Long> times) {
+        if (!times.isEmpty()) {
+            out.varint(times.size());
+            times.forEach(out::u64);
+        }
+    }
+
+    static List<Long> readTrailingTimes(Input in, int max) throws MalformedException {
+        int count = in.remaining() == 0 ? 0 : requireAtMost(max, in.count(Long.BYTES), "times");
+        List<Long> times = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            times.add(in.u64());
+        }
+        return times;
+    }
+
     /** Writes a set of indexes into a list from the request. */
     static void putIndexes(Output out, BitSet indexes) {
         putBytes(out, indexes.toByteArray());

@@ -100,9 +100,21 @@ public sealed interface RepairReply extends PeerReply {
      *     purged
      * @param prunableContexts for each index, the part of a context that it agrees to prune; empty
      *     if the request had only tombstones
+     * @param storedAtMillis for each index, the purge time at which it stored an entry that it
+     *     agrees to purge; empty after a drop, and from a release before 0.9.0
      */
-    record Collected(long id, Epoch epoch, BitSet indexes, List<CausalContext> prunableContexts)
+    record Collected(
+            long id,
+            Epoch epoch,
+            BitSet indexes,
+            List<CausalContext> prunableContexts,
+            List<Long> storedAtMillis)
             implements RepairReply {
+
+        public Collected(
+                long id, Epoch epoch, BitSet indexes, List<CausalContext> prunableContexts) {
+            this(id, epoch, indexes, prunableContexts, List.of());
+        }
 
         public Collected {
             prunableContexts =
@@ -121,6 +133,7 @@ public sealed interface RepairReply extends PeerReply {
             if (hasContexts()) {
                 MessageFields.putContexts(out, prunableContexts);
             }
+            MessageFields.putTrailingTimes(out, storedAtMillis);
         }
 
         static Collected decode(long id, Epoch epoch, Input in, boolean hasContexts)
@@ -132,7 +145,8 @@ public sealed interface RepairReply extends PeerReply {
                     indexes,
                     hasContexts
                             ? MessageFields.readContexts(in, RepairRequest.MAX_TOMBSTONES)
-                            : List.of());
+                            : List.of(),
+                    MessageFields.readTrailingTimes(in, RepairRequest.MAX_TOMBSTONES));
         }
     }
 

@@ -196,6 +196,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
      *
      * @param after the key after which the peer starts scanning for these records, or null
      * @param tombstones 1 to {@value #MAX_TOMBSTONES} entries, in storage order
+     * @param storedAtMillis for each entry of a drop, the latest purge time at which a replica
+     *     stored it; empty if a replica runs a release before 0.9.0
      */
     record CollectTombstones(
             long id,
@@ -203,10 +205,21 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             PartitionId partition,
             Phase phase,
             @Nullable Key after,
-            List<Purge> tombstones)
+            List<Purge> tombstones,
+            List<Long> storedAtMillis)
             implements RepairRequest<RepairReply.Collected> {
 
         private static final List<Phase> PHASES = List.of(Phase.values());
+
+        public CollectTombstones(
+                long id,
+                Epoch epoch,
+                PartitionId partition,
+                Phase phase,
+                @Nullable Key after,
+                List<Purge> tombstones) {
+            this(id, epoch, partition, phase, after, tombstones, List.of());
+        }
 
         @Override
         public Class<RepairReply.Collected> replyType() {
@@ -223,6 +236,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
                 MessageFields.putContexts(
                         out, tombstones.stream().map(Purge::prunableEntries).toList());
             }
+            MessageFields.putTrailingTimes(out, storedAtMillis);
         }
 
         /** Selects a kind that a node that cannot prune contexts rejects as unsupported. */
@@ -245,7 +259,13 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
                 tombstones.add(new Purge(versions.get(i), prunable));
             }
             return new CollectTombstones(
-                    id, epoch, partition, PHASES.get(phase), after, tombstones);
+                    id,
+                    epoch,
+                    partition,
+                    PHASES.get(phase),
+                    after,
+                    tombstones,
+                    MessageFields.readTrailingTimes(in, MAX_TOMBSTONES));
         }
     }
 

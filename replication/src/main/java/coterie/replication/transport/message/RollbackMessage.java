@@ -9,6 +9,17 @@ import coterie.storage.binary.Output;
 public sealed interface RollbackMessage extends NodeMessage {
 
     /**
+     * What a member knows of purges. Both fields are in purge time, which the members share.
+     *
+     * @param watermarkMillis the latest time at which a purged tombstone was stored, or 0
+     */
+    record PurgeReport(long nowMillis, long watermarkMillis) {
+
+        /** Stands for the report of a release before 0.9.0. */
+        public static final PurgeReport NONE = new PurgeReport(0, 0);
+    }
+
+    /**
      * Asks a member to return, or to store, the sender's latest process run. It goes to the first
      * shard, and the reply is {@link WitnessReply}.
      *
@@ -17,7 +28,13 @@ public sealed interface RollbackMessage extends NodeMessage {
      * @param position as in {@link PositionReport}
      * @param runOrder as in {@link PositionReport}, or 0 if unknown
      */
-    record WitnessRequest(Epoch epoch, long runId, long checkpoint, long position, long runOrder)
+    record WitnessRequest(
+            Epoch epoch,
+            long runId,
+            long checkpoint,
+            long position,
+            long runOrder,
+            PurgeReport purges)
             implements RollbackMessage {
 
         @Override
@@ -26,14 +43,18 @@ public sealed interface RollbackMessage extends NodeMessage {
             out.u64(checkpoint);
             out.u64(position);
             out.u64(runOrder);
+            out.u64(purges.nowMillis);
+            out.u64(purges.watermarkMillis);
         }
 
         static WitnessRequest decode(Epoch epoch, Input in) throws MalformedException {
             long runId = in.u64();
             long checkpoint = in.u64();
-            return in.remaining() == 0
-                    ? new WitnessRequest(epoch, runId, checkpoint, 0, 0)
-                    : new WitnessRequest(epoch, runId, checkpoint, in.u64(), in.u64());
+            long position = in.remaining() == 0 ? 0 : in.u64();
+            long runOrder = in.remaining() == 0 ? 0 : in.u64();
+            PurgeReport purges =
+                    in.remaining() == 0 ? PurgeReport.NONE : new PurgeReport(in.u64(), in.u64());
+            return new WitnessRequest(epoch, runId, checkpoint, position, runOrder, purges);
         }
     }
 
@@ -45,8 +66,8 @@ public sealed interface RollbackMessage extends NodeMessage {
      * @param checkpoint the run's progress counter
      * @param position as in {@link PositionReport}
      * @param runOrder as in {@link PositionReport}, or 0 if unknown
-     * @param purgedUpToMillis the latest wall time at which a tombstone that the responder has
-     *     purged may have been stored, or 0 if it does not say
+     * @param guessedPurgeMillis what a release before 0.9.0 kept instead of a watermark, or 0. Such
+     *     a release sends it in the watermark's place
      */
     record WitnessReply(
             Epoch epoch,
@@ -54,12 +75,13 @@ public sealed interface RollbackMessage extends NodeMessage {
             long checkpoint,
             long position,
             long runOrder,
-            long purgedUpToMillis)
+            PurgeReport purges,
+            long guessedPurgeMillis)
             implements RollbackMessage {
 
         public WitnessReply(
                 Epoch epoch, long runId, long checkpoint, long position, long runOrder) {
-            this(epoch, runId, checkpoint, position, runOrder, 0);
+            this(epoch, runId, checkpoint, position, runOrder, PurgeReport.NONE, 0);
         }
 
         /**
@@ -73,21 +95,31 @@ public sealed interface RollbackMessage extends NodeMessage {
             out.u64(checkpoint);
             out.u64(position);
             out.u64(runOrder);
-            out.u64(purgedUpToMillis);
+            out.u64(purges.watermarkMillis);
+            out.u64(purges.nowMillis);
+            out.u64(guessedPurgeMillis);
         }
 
         static WitnessReply decode(Epoch epoch, Input in) throws MalformedException {
             long runId = in.u64();
             long checkpoint = in.u64();
-            return in.remaining() == 0
-                    ? new WitnessReply(epoch, runId, checkpoint, POSITION_NOT_SUPPORTED, 0)
-                    : new WitnessReply(
-                            epoch,
-                            runId,
-                            checkpoint,
-                            in.u64(),
-                            in.u64(),
-                            in.remaining() == 0 ? 0 : in.u64());
+            if (in.remaining() == 0) {
+                return new WitnessReply(epoch, runId, checkpoint, POSITION_NOT_SUPPORTED, 0);
+            }
+            long position = in.u64();
+            long runOrder = in.u64();
+            long purgedMillis = in.remaining() == 0 ? 0 : in.u64();
+            boolean isGuess = in.remaining() == 0;
+            PurgeReport purges =
+                    isGuess ? PurgeReport.NONE : new PurgeReport(in.u64(), purgedMillis);
+            return new WitnessReply(
+                    epoch,
+                    runId,
+                    checkpoint,
+                    position,
+                    runOrder,
+                    purges,
+                    isGuess ? purgedMillis : in.u64());
         }
     }
 

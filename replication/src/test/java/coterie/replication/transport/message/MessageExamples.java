@@ -18,6 +18,7 @@ import coterie.replication.membership.paxos.PaxosExamples;
 import coterie.replication.strong.register.Version;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.PurgeReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
@@ -110,7 +111,8 @@ final class MessageExamples {
                                     id,
                                     random.nextLong(),
                                     random.nextLong(),
-                                    random.nextLong());
+                                    random.nextLong(),
+                                    new PurgeReport(random.nextLong(), random.nextLong()));
             case 7 ->
                     new WitnessReply(
                             epoch,
@@ -118,6 +120,7 @@ final class MessageExamples {
                             random.nextLong(),
                             random.nextLong(),
                             random.nextLong(),
+                            new PurgeReport(random.nextLong(), random.nextLong()),
                             random.nextLong());
             case 6 ->
                     new RingReport(

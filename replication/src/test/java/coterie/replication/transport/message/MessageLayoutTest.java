@@ -21,6 +21,7 @@ import coterie.replication.transport.message.NodeMessage.ClockMessage;
 import coterie.replication.transport.message.NodeMessage.HealthMessage;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.PurgeReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
@@ -404,20 +405,28 @@ class MessageLayoutTest {
         String header = "0000000000000000" + "0000000000000005" + "00000000000000ab";
         String checkpoint = "0000000000000007";
         String progress = "0000000000000008" + "0000000000000009";
+        String watermark = "000000000000000a";
+        String now = "000000000000000b";
         assertLayout(
-                new WitnessRequest(EPOCH, 0xAB, 7, 8, 9), "a3" + header + checkpoint + progress);
+                new WitnessRequest(EPOCH, 0xAB, 7, 8, 9, new PurgeReport(11, 10)),
+                "a3" + header + checkpoint + progress + now + watermark);
         assertLayout(
-                new WitnessReply(EPOCH, 0xAB, 7, 8, 9, 10),
-                "a4" + header + checkpoint + progress + "000000000000000a");
+                new WitnessReply(EPOCH, 0xAB, 7, 8, 9, new PurgeReport(11, 10), 12),
+                "a4" + header + checkpoint + progress + watermark + now + "000000000000000c");
         assertLayout(new PositionReport(EPOCH, 0xAB, 8, 9), "a5" + header + progress);
         assertLayout(
                 new PeerReply.Stored(ID, EPOCH, new PositionReport(EPOCH, 0xAB, 8, 9)),
                 "82" + HEADER + "00000000000000ab" + progress);
 
         assertThat(decoded("a3" + header + checkpoint))
-                .isEqualTo(new WitnessRequest(EPOCH, 0xAB, 7, 0, 0));
+                .isEqualTo(new WitnessRequest(EPOCH, 0xAB, 7, 0, 0, PurgeReport.NONE));
+        assertThat(decoded("a3" + header + checkpoint + progress))
+                .isEqualTo(new WitnessRequest(EPOCH, 0xAB, 7, 8, 9, PurgeReport.NONE));
+        assertThat(decoded("a4" + header + checkpoint + progress + watermark))
+                .as("what 0.8.0 sends is a guess")
+                .isEqualTo(new WitnessReply(EPOCH, 0xAB, 7, 8, 9, PurgeReport.NONE, 10));
         assertThat(decoded("a4" + header + checkpoint + progress))
-                .isEqualTo(new WitnessReply(EPOCH, 0xAB, 7, 8, 9, 0));
+                .isEqualTo(new WitnessReply(EPOCH, 0xAB, 7, 8, 9));
         assertThat(decoded("a4" + header + checkpoint))
                 .isEqualTo(
                         new WitnessReply(EPOCH, 0xAB, 7, WitnessReply.POSITION_NOT_SUPPORTED, 0));

@@ -112,7 +112,8 @@ final class RepairExamples {
                             partition,
                             Gen.oneOf(List.of(RepairRequest.Phase.values())).generate(random),
                             optionalKey(random),
-                            Gen.lists(PURGES, 0, 9).generate(random));
+                            Gen.lists(PURGES, 0, 9).generate(random),
+                            Gen.lists(Gen.longs(), 0, 9).generate(random));
         };
     }
 
@@ -164,7 +165,8 @@ final class RepairExamples {
                             id,
                             epoch,
                             BitSet.valueOf(Gen.bytes(0, 32).generate(random)),
-                            Gen.lists(CONTEXTS, 0, 9).generate(random));
+                            Gen.lists(CONTEXTS, 0, 9).generate(random),
+                            Gen.lists(Gen.longs(), 0, 9).generate(random));
         };
     }
 

@@ -168,6 +168,9 @@ class RepairLayoutTest {
         assertLayout(
                 new RepairReply.Collected(ID, EPOCH, indexes, List.of()),
                 "93" + HEADER + "02" + "0201");
+        assertLayout(
+                new RepairReply.Collected(ID, EPOCH, indexes, List.of(), List.of(7L)),
+                "93" + HEADER + "02" + "0201" + "01" + "0000000000000007");
         assertLayout(new RepairReply.Verified(ID, EPOCH, true), "94" + HEADER + "01");
         assertLayout(new RepairReply.Verified(ID, EPOCH, false), "94" + HEADER + "00");
         assertLayout(

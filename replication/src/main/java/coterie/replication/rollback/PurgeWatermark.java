@@ -1,0 +1,102 @@
+package coterie.replication.rollback;
+
+import coterie.replication.shard.Environment;
+import coterie.replication.transport.message.RollbackMessage.PurgeReport;
+
+/**
+ * The latest {@linkplain PurgeClock purge time} at which a replica stored a tombstone that has been
+ * purged since. A copy of a data directory that was current after that time has every purged
+ * tombstone that concerns it.
+ *
+ * <p>Only a real purge raises the watermark, and members learn it from each other. It changes on
+ * the first shard's mailbox, and may be read from any thread.
+ */
+public final class PurgeWatermark {
+
+    private static final long NANOS_PER_MILLI = 1_000_000;
+
+    /** The year 10889. A later time can only come from a faulty member, and sums could overflow. */
+    private static final long MAX_MILLIS = 1L << 48;
+
+    private final Environment environment;
+    private final long startNanos;
+    private long lastReadingNanos;
+    private volatile long startMillis;
+    private volatile PurgeClock clock;
+    private volatile long millis;
+    private volatile long lastPurgeWallMillis;
+
+    PurgeWatermark(Environment environment, RunHistory history) {
+        PurgeClock stored = history.purges().clock();
+        long wallMillis = environment.wallMillis();
+        this.environment = environment;
+        this.startNanos = environment.nanos();
+        this.lastReadingNanos = startNanos;
+        this.startMillis =
+                Math.max(wallMillis, Math.max(stored.millis(), history.currentAtMillis()));
+        this.millis = history.purges().watermarkMillis();
+        // The previous run may have written for this long after its last save.
+        long unsavedMillis = RollbackGuard.CHECKPOINT_INTERVAL_NANOS / NANOS_PER_MILLI;
+        this.clock = stored.withReading(wallMillis, startMillis, unsavedMillis);
+    }
+
+    /** The watermark, or 0 if no member is known to have purged anything. */
+    public long millis() {
+        return millis;
+    }
+
+    /** The wall time of this node's last purge in this run, or 0. */
+    public long lastPurgeWallMillis() {
+        return lastPurgeWallMillis;
+    }
+
+    void onLocalPurge() {
+        lastPurgeWallMillis = environment.wallMillis();
+    }
+
+    /** The current purge time. */
+    public long nowMillis() {
+        return startMillis + (environment.nanos() - startNanos) / NANOS_PER_MILLI;
+    }
+
+    /** The latest purge time at which this node's wall clock can have shown this. */
+    public long toPurgeTime(long wallMillis) {
+        return Math.min(nowMillis(), clock.latestAt(wallMillis));
+    }
+
+    /** The same moment by this node's wall clock, as it is set now. */
+    public long toWallTime(long purgeMillis) {
+        return environment.wallMillis() - (nowMillis() - purgeMillis);
+    }
+
+    PurgeReport report() {
+        return new PurgeReport(nowMillis(), millis);
+    }
+
+    /** Returns whether the watermark has risen. */
+    boolean merge(PurgeReport report) {
+        long reportedMillis = Math.max(report.nowMillis(), report.watermarkMillis());
+        if (reportedMillis > MAX_MILLIS) {
+            return false;
+        }
+        if (reportedMillis > nowMillis()) {
+            readClocks();
+            startMillis += Math.max(0, reportedMillis - nowMillis());
+            readClocks();
+        }
+        boolean rises = report.watermarkMillis() > millis;
+        millis = Math.max(millis, report.watermarkMillis());
+        return rises;
+    }
+
+    /** Notices a jump of the wall clock, so it must be called regularly. */
+    PurgeClock readClocks() {
+        long nowNanos = environment.nanos();
+        long elapsedMillis = (nowNanos - lastReadingNanos) / NANOS_PER_MILLI;
+        lastReadingNanos = nowNanos;
+        PurgeClock updated =
+                clock.withReading(environment.wallMillis(), nowMillis(), elapsedMillis);
+        clock = updated;
+        return updated;
+    }
+}
