@@ -83,6 +83,19 @@
                         <artifactId>pitest-maven</artifactId>
                         <executions>
                             <execution>
+                                <id>rollback</id>
+                                <phase>process-test-classes</phase>
+                                <goals>
+                                    <goal>mutationCoverage</goal>
+                                </goals>
+                                <configuration>
+                                    <targetClasses>*.rollback.*,*.ShardGroup</targetClasses>
+                                    <targetTests>*.rollback.*Test,*.*RollbackTest,*.RestoredDirectoryTest</targetTests>
+                                    <mutationThreshold>70</mutationThreshold>
+                                    <reportsDirectory>target/mutations/rollback</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
                                 <id>hints</id>
                                 <phase>process-test-classes</phase>
                                 <goals>

@@ -30,6 +30,8 @@ class RollbackGuardTest {
 
     private static final NodeId PEER = new NodeId("n2");
     private static final long LOCAL_RUN_ID = 99;
+    private static final RunHistory OLD =
+            RunHistory.NONE.withLocalRun(new ProcessRun(5, 2, 0, 0)).withCurrentAt(9);
 
     private final List<Message> sentMessages = new ArrayList<>();
     private final List<Runnable> pendingSaves = new ArrayList<>();
@@ -40,6 +42,7 @@ class RollbackGuardTest {
     private List<NodeId> otherMembers = List.of(PEER);
     private @Nullable Registration registeredDirectory;
     private boolean isRingChanging;
+    private boolean expectsRefusal;
 
     private final class FakePort implements RollbackPort {
 
@@ -86,7 +89,7 @@ class RollbackGuardTest {
 
         @Override
         public void onRefused(Refusal refusal) {
-            throw new AssertionError(refusal);
+            assertThat(expectsRefusal).as("%s", refusal).isTrue();
         }
 
         @Override
@@ -208,9 +211,7 @@ class RollbackGuardTest {
 
     @Test
     void guessOfAnOlderReleaseIsReportedButNeitherRefusesNorSpreads() throws MalformedException {
-        RollbackGuard guard =
-                startGuard(
-                        RunHistory.NONE.withLocalRun(new ProcessRun(5, 2, 0, 0)).withCurrentAt(9));
+        RollbackGuard guard = startGuard(OLD);
 
         guard.onMessage(PEER, new WitnessReply(Epoch.FIRST, 5, 3, 0, 0, PurgeReport.NONE, 9));
         pendingDataLossCallbacks.getFirst().run();
@@ -218,6 +219,58 @@ class RollbackGuardTest {
         assertThat(events).containsExactly(Event.OLD_COPY_UNCHECKED);
         assertThat(guard.isCheckComplete()).isTrue();
         assertThat(completeSaves().purges().watermarkMillis()).isZero();
+    }
+
+    private WitnessReply evidenceAgainstOld() {
+        return new WitnessReply(Epoch.FIRST, 5, 3, 0, 0, new PurgeReport(time.wallMillis(), 9), 0);
+    }
+
+    @Test
+    void refusalIsSavedWithoutTheWatermarkAndIsLiftedAtOnce() throws MalformedException {
+        expectsRefusal = true;
+        RollbackGuard guard = startGuard(OLD);
+        completeSaves();
+        guard.onMessage(PEER, evidenceAgainstOld());
+        RunHistory refused = completeSaves();
+        assertThat(sentMessages).as("its run stays unannounced").isEmpty();
+        assertThat(refused.purges().wasRefused()).isTrue();
+        assertThat(refused.purges().watermarkMillis()).isZero();
+
+        RollbackGuard next = startGuard(refused);
+        assertThat(completeSaves().purges().wasRefused()).isTrue();
+        assertThat(next.isStillRefused()).isTrue();
+        assertThat(next.mayTakeOver()).isFalse();
+        next.onMessage(PEER, witnessReply(5, 2));
+
+        assertThat(next.isStillRefused()).isFalse();
+        assertThat(next.mayTakeOver()).isTrue();
+        assertThat(completeSaves().purges().wasRefused()).isFalse();
+    }
+
+    @Test
+    void acceptanceThatARestoreHasRecordedNeedsNoSetting() {
+        PurgeHistory.Acceptance acceptance = new PurgeHistory.Acceptance(OLD.copyId(), 1);
+        RollbackGuard guard =
+                startGuard(OLD.withPurges(new PurgeHistory(PurgeClock.NONE, 0, false, acceptance)));
+
+        guard.onMessage(PEER, evidenceAgainstOld());
+
+        assertThat(events).containsExactly(Event.OLD_COPY_ACCEPTED);
+        assertThat(pendingDataLossCallbacks).hasSize(1);
+        assertThat(guard.isVerifiedByPeer()).as("before the loss is recorded").isFalse();
+    }
+
+    @Test
+    void copyStaysACopyAndSharesNothingUntilItsMembersHaveReplied() throws MalformedException {
+        RollbackGuard guard = startGuard(OLD.withFileIdentity(3));
+        time.advanceMillis(6_000);
+        assertThat(completeSaves().fileIdentity()).isEqualTo(3);
+        assertThat(guard.mayShareRecordsWith(PEER)).isFalse();
+
+        guard.onMessage(PEER, witnessReply(5, 2));
+
+        assertThat(guard.mayShareRecordsWith(PEER)).isTrue();
+        assertThat(completeSaves().fileIdentity()).isOne();
     }
 
     @Test

@@ -50,8 +50,11 @@ public sealed interface RollbackMessage extends NodeMessage {
         static WitnessRequest decode(Epoch epoch, Input in) throws MalformedException {
             long runId = in.u64();
             long checkpoint = in.u64();
-            long position = in.remaining() == 0 ? 0 : in.u64();
-            long runOrder = in.remaining() == 0 ? 0 : in.u64();
+            if (in.remaining() == 0) {
+                return new WitnessRequest(epoch, runId, checkpoint, 0, 0, PurgeReport.NONE);
+            }
+            long position = in.u64();
+            long runOrder = in.u64();
             PurgeReport purges =
                     in.remaining() == 0 ? PurgeReport.NONE : new PurgeReport(in.u64(), in.u64());
             return new WitnessRequest(epoch, runId, checkpoint, position, runOrder, purges);

@@ -106,6 +106,22 @@ class MessageCodecTest {
                 });
     }
 
+    /** {@link MessageLayoutTest} checks how the older layouts are decoded. */
+    private static List<Integer> bytesSinceOlderReleases(Message message) {
+        return switch (message) {
+            case WitnessRequest _ -> List.of(2 * Long.BYTES, 4 * Long.BYTES);
+            case WitnessReply _ -> List.of(2 * Long.BYTES, 3 * Long.BYTES, 5 * Long.BYTES);
+            case RepairRequest.CollectTombstones request ->
+                    List.of(timesBytes(request.storedAtMillis()));
+            case RepairReply.Collected reply -> List.of(timesBytes(reply.storedAtMillis()));
+            default -> List.of();
+        };
+    }
+
+    private static int timesBytes(List<Long> times) {
+        return times.isEmpty() ? 0 : 1 + times.size() * Long.BYTES;
+    }
+
     @Test
     void rejectsTruncatedMessage() {
         Property.forAll(
@@ -113,13 +129,9 @@ class MessageCodecTest {
                 MessageExamples.ALL,
                 message -> {
                     byte[] bytes = encode(message);
-                    int fieldsSinceSecondRelease =
-                            message instanceof WitnessRequest
-                                    ? 2
-                                    : message instanceof WitnessReply ? 3 : 0;
                     for (int length = 0; length < bytes.length; length++) {
-                        if (length == bytes.length - fieldsSinceSecondRelease * Long.BYTES) {
-                            continue; // this prefix is a complete message of version 0.2.0
+                        if (bytesSinceOlderReleases(message).contains(bytes.length - length)) {
+                            continue; // this prefix is a complete message of that release
                         }
                         byte[] truncated = Arrays.copyOf(bytes, length);
                         boolean endsWhereAnOlderReleaseDoes =
@@ -127,7 +139,6 @@ class MessageCodecTest {
                                     case PeerReply.ForwardReply(_, _, WriteOutcome.Written _) ->
                                             length >= bytes.length - 2;
                                     case WriteRequest.ForwardWrite _ -> length == bytes.length - 3;
-                                    case WitnessReply _ -> length == bytes.length - Long.BYTES;
                                     case RepairRequest.IsWhole _ -> length == bytes.length - 1;
                                     case PeerRequest.AcceptLoss _ -> length == bytes.length - 2;
                                     default -> false;
