@@ -233,6 +233,20 @@
                                     </oldVersion>
                                 </configuration>
                             </execution>
+                            <execution>
+                                <id>0.8.0</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>cmp</goal>
+                                </goals>
+                                <configuration>
+                                    <oldVersion>
+                                        <file>
+                                            <path>${project.basedir}/src/test/released/coterie-client-0.8.0.jar</path>
+                                        </file>
+                                    </oldVersion>
+                                </configuration>
+                            </execution>
                         </executions>
                     </plugin>
                 </plugins>

@@ -1,4 +1,4 @@
-// The public API as of 0.7.0. This file compiles only while the client is compatible with it. After a release, add
+// The public API as of 0.8.0. This file compiles only while the client is compatible with it. After a release, add
 // what is new. Methods are written as properties, because TypeScript compares the parameters of methods loosely.
 import type * as now from "../src/index.js";
 

@@ -14,7 +14,7 @@ class ReleasedClientsTest {
 
     @ParameterizedTest
     @Timeout(value = 14, unit = TimeUnit.MINUTES)
-    @FieldSource("coterie.cli.endtoend.clients.ReleasedTests#RELEASES")
+    @FieldSource("coterie.cli.endtoend.clients.ReleasedTests#OLDEST_AND_NEWEST")
     void aReleasesTestsPassWithItsOwnClients(ReleasedTests.Release release, @TempDir Path directory)
             throws Exception {
         new ReleasedTests(directory).assertPass(release, ReleasedTestRun.OWN);

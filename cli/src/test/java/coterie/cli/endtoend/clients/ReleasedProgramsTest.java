@@ -18,7 +18,7 @@ class ReleasedProgramsTest {
 
     @ParameterizedTest
     @Timeout(value = 14, unit = TimeUnit.MINUTES)
-    @FieldSource("coterie.cli.endtoend.clients.ReleasedTests#RELEASES")
+    @FieldSource("coterie.cli.endtoend.clients.ReleasedTests#OLDEST_AND_NEWEST")
     void aReleasesTestsPassWithTodaysClients(ReleasedTests.Release release, @TempDir Path directory)
             throws Exception {
         new ReleasedTests(directory).assertPass(release, ReleasedTestRun.TODAY);

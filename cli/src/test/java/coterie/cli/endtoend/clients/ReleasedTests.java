@@ -25,7 +25,15 @@ final class ReleasedTests {
     record Release(String version, String commit) {}
 
     static final List<Release> RELEASES =
-            List.of(new Release("0.6.0", "566520b"), new Release("0.7.0", "6e8da59"));
+            List.of(
+                    new Release("0.6.0", "566520b"),
+                    new Release("0.7.0", "6e8da59"),
+                    new Release("0.8.0", "1dd4ce8"));
+
+    /** Only these run in the CI tier, so that it does not grow with each release. */
+    static final List<Release> OLDEST_AND_NEWEST = List.of(RELEASES.getFirst(), RELEASES.getLast());
+
+    static final List<Release> INTERMEDIATE = RELEASES.subList(1, RELEASES.size() - 1);
 
     /** The tests read the guides, and run their examples. */
     private static final String EXTRACT =

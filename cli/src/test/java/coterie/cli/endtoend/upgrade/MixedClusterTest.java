@@ -235,15 +235,20 @@ class MixedClusterTest {
         assertRollingUpgradeAndRollback("0.7.0", ClusterVersion.V0_7);
     }
 
+    @Test
+    void version080IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
+        assertRollingUpgradeAndRollback("0.8.0", ClusterVersion.V0_8);
+    }
+
     /** Old clients and old nodes may keep both attempts of a write, so extra values are allowed. */
     @ParameterizedTest
-    @ValueSource(strings = {"0.6.0", "0.7.0"})
+    @ValueSource(strings = {"0.6.0", "0.7.0", "0.8.0"})
     void releasedAndCurrentClientsLoseNothingAndFailNoCallDuringAnUpgrade(String from)
             throws Exception {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3);
                 OwnKeysLoad load = new OwnKeysLoad(directory, cluster)) {
             String jars = "target/launcher/node";
-            for (String release : List.of("0.5.0", "0.6.0", "0.7.0")) {
+            for (String release : List.of("0.5.0", "0.6.0", "0.7.0", "0.8.0")) {
                 load.install(
                         release,
                         ReleasedBuild.checkout(release),
@@ -298,7 +303,9 @@ class MixedClusterTest {
                 assertImportAndExportAgree(cluster, 0, 3);
                 restart(cluster, load, 0, null);
                 awaitSafe(cluster);
-                assertOlderMembersAreNamedAsNotReporting(cluster);
+                if (!releasedVersion.isAtLeast(ClusterVersion.V0_8)) {
+                    assertOlderMembersAreNamedAsNotReporting(cluster);
+                }
                 TestTables.create(cluster.client(0), "mixed", 3);
                 assertTablesAndExpiryWork(cluster);
 

@@ -65,6 +65,10 @@ final class RecordedResponses {
         }
     }
 
+    void assertSectionMatchesIfRecorded(String section) {
+        recorded.path(section).forEach(entry -> assertResponse(entry, CONTEXT_FIELD));
+    }
+
     /** Repeats each request until background replication has produced the recorded response. */
     void awaitSectionMatches(String section) {
         for (JsonNode entry : entries(section)) {
@@ -163,6 +167,13 @@ final class RecordedResponses {
         return get(path, all);
     }
 
+    /** The JSON values that every replica of the bucket "seats" must have, by key. */
+    Map<String, JsonNode> strongKeys() {
+        Map<String, JsonNode> values = new HashMap<>();
+        entries("strong keys").forEachEntry(values::put);
+        return values;
+    }
+
     void assertTakeoversMatch() {
         for (JsonNode member : get("/v1/cluster", Map.of()).required("members")) {
             JsonNode expected = entries("takeovers").required(member.required("id").asText());
@@ -187,8 +198,8 @@ final class RecordedResponses {
         return get("/v1/cluster/safety", Map.of()).required("verdict").asText().equals("safe");
     }
 
-    void assertLossesAreReportedAndFail() {
-        entries("losses/named")
+    void assertLossesAreReportedAndFail(String section) {
+        entries(section + "/named")
                 .forEachEntry((kind, names) ->
                         await(
                                 "the lost " + kind + " include " + names,
@@ -196,7 +207,7 @@ final class RecordedResponses {
                                         reportedLosses(kind)
                                                 .containsAll(names.valueStream().toList())));
         assertThat(isSafe()).as("the cluster is safe").isFalse();
-        for (JsonNode path : entries("losses/lost")) {
+        for (JsonNode path : entries(section + "/lost")) {
             Map<String, String> timeout = Map.of(ApiClient.TIMEOUT_HEADER, "2000");
             assertThat(call(1, "GET", path.asText(), timeout, null, Set.of(429)).status())
                     .as("%s", path)
@@ -222,8 +233,8 @@ final class RecordedResponses {
                 });
     }
 
-    void assertLostKeysAreAbsent() {
-        for (JsonNode path : entries("losses/lost")) {
+    void assertLostKeysAreAbsent(String section) {
+        for (JsonNode path : entries(section + "/lost")) {
             assertThat(call(1, "GET", path.asText(), Map.of(), null).status())
                     .as("%s", path)
                     .isEqualTo(404);

@@ -22,7 +22,7 @@ final class ReleasedBuild {
     private static final Map<String, String> COMMITS =
             Map.of(
                     "0.1.0", "5c7f553", "0.2.0", "702b986", "0.3.0", "9eec08f", "0.4.0", "afd6034",
-                    "0.5.0", "04d8cbd", "0.6.0", "566520b", "0.7.0", "6e8da59");
+                    "0.5.0", "04d8cbd", "0.6.0", "566520b", "0.7.0", "6e8da59", "0.8.0", "1dd4ce8");
 
     private ReleasedBuild() {}
 

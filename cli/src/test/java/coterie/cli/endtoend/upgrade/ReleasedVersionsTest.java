@@ -11,6 +11,7 @@ import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.ring.NodeId;
 import coterie.ring.await.Await;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
@@ -290,90 +291,172 @@ class ReleasedVersionsTest {
      * of {@code n} and {@code w} are unfinished.
      */
     @Test
+    @Tag("ci")
     void dataDirectoriesOfVersion070OpenWithAllData() throws Exception {
         unpack("0.7.0");
 
-        RecordedResponses responses = startAsAdmin("data");
+        assertChangesFinishWithAllData(startAsAdmin("data"));
+    }
 
+    /** In addition, the directories record when they were last current, and what was purged. */
+    @Test
+    void dataDirectoriesOfVersion080OpenWithAllData() throws Exception {
+        unpack("0.8.0");
+
+        assertChangesFinishWithAllData(startAsAdmin("data"));
+    }
+
+    private static void assertChangesFinishWithAllData(RecordedResponses responses) {
         responses.awaitSafe();
         responses.assertSectionsMatch("copied");
         responses.assertTakeoversMatch();
         assertAllData(responses, "after the backups");
     }
 
+    /** No strong key is read, so only the saved digests can reveal what n3 has missed. */
     @Test
     @Tag("ci")
-    void replacedDirectoryOfVersion070IsRejectedByItsCluster() throws Exception {
-        unpack("0.7.0");
-        String url = start("data").getFirst();
-        String token = "Bearer " + new RecordedResponses(dir, List.of()).adminToken();
-        ApiClient api = new ApiClient(url).withHeader("Authorization", token);
-        Supplier<JsonNode> n1 = () -> api.getJson("/v1/cluster").requiredAt("/members/0");
-        // Until then, the metadata has the addresses at which the directories were recorded.
-        Await.until(
-                "n1 has registered its new addresses",
-                () -> url.endsWith("//" + n1.get().required("http").asText()));
+    void strongKeysThatANodeOfVersion080HasMissedAreRepaired() throws Exception {
+        unpack("0.8.0");
+        RecordedResponses responses = startAsAdmin("data");
 
-        assertReplacedDirectoryDoesNotServe(n1.get().required("peer").asText());
+        responses.awaitSafe();
+        clusters.getFirst().stopNode(new NodeId("n3"));
+        CliResult.run("export-all", dir + "/n3", "--from-data", dir + "/data/n3");
+
+        Map<String, JsonNode> stored = new TreeMap<>();
+        for (JsonNode document : exportedDocuments("n3")) {
+            if (name(document).startsWith("seats/")) {
+                stored.put(document.required("key").asText(), document.at("/siblings/0/json"));
+            }
+        }
+        assertThat(stored).isEqualTo(responses.strongKeys());
     }
 
-    /** No cluster runs, so only the marker can stop the node. */
+    /** The snapshot of n1 was current after the last purge. */
     @Test
     @Tag("ci")
-    void replacedDirectoryOfVersion070IsExportedAndItsMarkerStopsIt() throws Exception {
-        unpack("0.7.0");
+    void recentSnapshotOfVersion080Serves() throws Exception {
+        unpack("0.8.0");
+        Files.move(dir.resolve("data/n1"), dir.resolve("newer"));
+        Files.move(dir.resolve("recent"), dir.resolve("data/n1"));
+
+        assertChangesFinishWithAllData(startAsAdmin("data"));
+    }
+
+    /** The snapshot of n1 was last current before a purge. */
+    @Test
+    @Tag("ci")
+    void outdatedSnapshotOfVersion080IsRejectedByItsCluster() throws Exception {
+        unpack("0.8.0");
+        String addressOfN3 = awaitPeerAddress(start("data"), 2);
+        clusters.getFirst().kill(new NodeId("n1"));
+
+        assertDoesNotServe("outdated", "n1", "n3=" + addressOfN3);
+    }
+
+    @ParameterizedTest
+    @Tag("ci")
+    @ValueSource(strings = {"0.7.0", "0.8.0"})
+    void replacedDirectoryIsRejectedByItsCluster(String version) throws Exception {
+        unpack(version);
+
+        assertDoesNotServe("replaced", "n2", "n1=" + awaitPeerAddress(start("data"), 0));
+    }
+
+    private String awaitPeerAddress(List<String> urls, int node) throws IOException {
+        String url = urls.get(node);
+        String token = "Bearer " + new RecordedResponses(dir, List.of()).adminToken();
+        ApiClient api = new ApiClient(url).withHeader("Authorization", token);
+        Supplier<JsonNode> member = () -> api.getJson("/v1/cluster").requiredAt("/members/" + node);
+        // Until then, the metadata has the addresses at which the directories were recorded.
+        Await.until(
+                url + " has registered its new addresses",
+                () -> url.endsWith("//" + member.get().required("http").asText()));
+        return member.get().required("peer").asText();
+    }
+
+    /**
+     * No cluster runs, so only the marker can stop the node. The directory of 0.7.0 has strong
+     * keys, which one replica cannot confirm.
+     */
+    @ParameterizedTest
+    @Tag("ci")
+    @CsvSource({"0.7.0, 1", "0.8.0, 0"})
+    void replacedDirectoryIsExportedAndItsMarkerStopsIt(String version, int status)
+            throws Exception {
+        unpack(version);
 
         CliResult export =
                 CliResult.run("export-all", dir + "/salvaged", "--from-data", dir + "/replaced");
         Files.copy(dir.resolve("replaced.marker"), dir.resolve("replaced/coterie.removed"));
 
-        assertThat(export.status()).as(export.err()).isEqualTo(1);
+        assertThat(export.status()).as(export.err()).isEqualTo(status);
         assertThat(exportedKeys("salvaged"))
                 .filteredOn(key -> key.startsWith("cache/"))
                 .containsExactlyInAnyOrderElementsOf(
                         new RecordedResponses(dir, List.of()).keysOnlyInReplacedDirectory());
-        assertReplacedDirectoryDoesNotServe("127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst());
+        assertDoesNotServe(
+                "replaced", "n2", "n1=127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst());
     }
 
-    private void assertReplacedDirectoryDoesNotServe(String addressOfN1) {
+    private void assertDoesNotServe(String directory, String id, String otherMember) {
         List<Integer> ports = NodeUnderTest.freePorts(2);
         try (NodeUnderTest node =
                 NodeUnderTest.start(
                         dir,
                         "serve",
-                        "--id=n2",
-                        "--data=" + dir.resolve("replaced"),
+                        "--id=" + id,
+                        "--data=" + dir.resolve(directory),
                         "--storage.reserve=0",
                         "--http=127.0.0.1:" + ports.getFirst(),
-                        "--cluster=n1=" + addressOfN1 + ",n2=127.0.0.1:" + ports.getLast())) {
+                        "--cluster=%s,%s=127.0.0.1:%s"
+                                .formatted(otherMember, id, ports.getLast()))) {
             assertThat(node.exitStatus()).as(node.stderr()).isEqualTo(3);
         }
     }
 
     /**
      * The nodes have lost a key and ranges. In 0.6.0, they have also lost votes, and n2 was killed
-     * just after two salvages. In 0.7.0, a bucket with losses was dropped.
+     * just after two salvages. From 0.7.0 on, a bucket with losses was dropped. In 0.8.0, the
+     * losses are records and entries of the metadata log, and one was accepted.
      */
     @ParameterizedTest
     @Tag("ci")
-    @ValueSource(strings = {"0.6.0", "0.7.0"})
+    @ValueSource(strings = {"0.6.0", "0.7.0", "0.8.0"})
     void lossesFailUntilTheyAreAccepted(String version) throws Exception {
         unpack(version);
 
         RecordedResponses responses = new RecordedResponses(dir, start("losses"));
 
         responses.awaitSectionMatches("losses/on n2");
-        responses.assertSectionsMatch("losses/on n2", "losses/kept");
-        responses.assertLossesAreReportedAndFail();
+        responses.assertSectionsMatch("losses/on n2");
+        assertLossesFailUntilTheyAreAccepted(responses, "losses");
+    }
+
+    @Test
+    @Tag("ci")
+    void lossesInBackupsOfVersion080FailUntilTheyAreAccepted() throws Exception {
+        unpack("0.8.0");
+        restore("lost-");
+
+        assertLossesFailUntilTheyAreAccepted(
+                new RecordedResponses(dir, start("restored")), "restore-losses");
+    }
+
+    private static void assertLossesFailUntilTheyAreAccepted(
+            RecordedResponses responses, String section) {
+        responses.assertSectionsMatch(section + "/kept");
+        responses.assertLossesAreReportedAndFail(section);
         responses.acceptLosses();
         responses.awaitSafe();
-        responses.assertSectionsMatchExceptVersions("losses/kept");
-        responses.assertLostKeysAreAbsent();
+        responses.assertSectionsMatchExceptVersions(section + "/kept");
+        responses.assertLostKeysAreAbsent(section);
     }
 
     @ParameterizedTest
     @Tag("ci")
-    @ValueSource(strings = {"0.5.0", "0.6.0", "0.7.0"})
+    @ValueSource(strings = {"0.5.0", "0.6.0", "0.7.0", "0.8.0"})
     void backupsAreRestoredCompletely(String version) throws Exception {
         unpack(version);
         restore();
@@ -388,7 +471,8 @@ class ReleasedVersionsTest {
     }
 
     private static void assertAllData(RecordedResponses responses, String section) {
-        responses.assertSectionsMatch("always", section, "tokens", "same members");
+        responses.assertSectionsMatch("always", section, "tokens");
+        responses.assertSectionMatchesIfRecorded("same members");
         responses.assertStoredAttemptsAreCancelled();
         responses.assertOverwritesExpiringMapsAndChangeFeedWork();
         responses.assertFencingTokenIncreases();
@@ -425,7 +509,7 @@ class ReleasedVersionsTest {
     /** The incomplete backup is of an isolated region (0.5.0), or has lost keys (later). */
     @ParameterizedTest
     @Tag("ci")
-    @CsvSource({"0.5.0, notes", "0.6.0, single", "0.7.0, single"})
+    @CsvSource({"0.5.0, notes", "0.6.0, single", "0.7.0, single", "0.8.0, single"})
     void completeAndIncompleteClusterBackupsAreRestored(String version, String bucket)
             throws Exception {
         unpack(version);
@@ -452,7 +536,7 @@ class ReleasedVersionsTest {
 
     @ParameterizedTest
     @Tag("ci")
-    @ValueSource(strings = {"0.5.0", "0.6.0", "0.7.0"})
+    @ValueSource(strings = {"0.5.0", "0.6.0", "0.7.0", "0.8.0"})
     void exportIsImportedCompletely(String version) throws Exception {
         unpack(version);
         List<String> urls = startOneNode("imported");
@@ -467,7 +551,7 @@ class ReleasedVersionsTest {
 
     @ParameterizedTest
     @Tag("ci")
-    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"})
+    @ValueSource(strings = {"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"})
     void anExportFromReleasedBackupsHasTheKeysOfTheReleasedExport(String version)
             throws IOException {
         unpack(version);
@@ -481,25 +565,34 @@ class ReleasedVersionsTest {
     }
 
     private List<String> exportedKeys(String export) throws IOException {
-        List<String> keys = new ArrayList<>();
+        return exportedDocuments(export).stream()
+                .map(document -> name(document) + (document.has("version") ? " (strong)" : ""))
+                .toList();
+    }
+
+    private List<JsonNode> exportedDocuments(String export) throws IOException {
+        List<JsonNode> documents = new ArrayList<>();
         try (DirectoryStream<Path> files =
                 Files.newDirectoryStream(dir.resolve(export), "*.jsonl")) {
             for (Path file : files) {
                 for (String line : Files.readAllLines(file)) {
-                    JsonNode document = ResponseJson.parse(line.getBytes(StandardCharsets.UTF_8));
-                    keys.add(name(document) + (document.has("version") ? " (strong)" : ""));
+                    documents.add(ResponseJson.parse(line.getBytes(StandardCharsets.UTF_8)));
                 }
             }
         }
-        return keys;
+        return documents;
     }
 
     private void restore() {
+        restore("");
+    }
+
+    private void restore(String backupPrefix) {
         List<String> nodes = List.of("n1", "n2", "n3");
         for (String node : nodes) {
             List<String> command = new ArrayList<>(List.of("restore", "--whole-cluster"));
             command.addAll(List.of("--id", node, "--data", dir + "/restored/" + node));
-            nodes.forEach(backup -> command.add(dir + "/" + backup + ".zip"));
+            nodes.forEach(backup -> command.add(dir + "/" + backupPrefix + backup + ".zip"));
             CliResult.run(command.toArray(String[]::new)).assertSuccess();
         }
     }
