@@ -127,8 +127,8 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         }
         // The commands stop parsing at the context, so these fields precede it.
         if (result.partialRead() != null) {
-            // Clients before 0.7.0 fail on this field, so only the results that had it then do.
-            if (result.written() != null && !result.written().lacksOnlyOverlap()) {
+            // Clients before 0.7.0 fail on this field, so reads and map updates omit it.
+            if (result.written() != null) {
                 json.writeBooleanField("partial", true);
             }
             json.writeStringField("partialRead", KeyResult.label(result.partialRead()));

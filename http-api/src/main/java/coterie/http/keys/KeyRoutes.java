@@ -322,10 +322,7 @@ public final class KeyRoutes {
                 exchange.telemetry().setSiblingCount(written.siblingCount());
                 exchange.header(RequestHeaders.SIBLINGS, Integer.toString(written.siblingCount()));
             }
-            ReadResponseWriter.addPartialHeaders(
-                    exchange,
-                    written.partialRead(),
-                    !written.lacksOnlyOverlap() || !mayFailOnPartial(exchange, action));
+            ReadResponseWriter.addPartialHeaders(exchange, written.partialRead());
             exchange.end(204);
         } else if (outcome instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)
                 && read.siblings().isAbsent()) {
@@ -333,18 +330,6 @@ public final class KeyRoutes {
         } else {
             exchange.sendProblem(Objects.requireNonNull(result.problem()));
         }
-    }
-
-    /**
-     * Whether the request may be an overwrite or a delete of a client before 0.7.0. Those fail on
-     * {@code Coterie-Partial}, which then meant that fewer than R primaries were read. They always
-     * say what the write replaces, and never number their attempts.
-     */
-    private static boolean mayFailOnPartial(HttpExchange exchange, KeyWrite action) {
-        return action instanceof KeyWrite.Store
-                && !exchange.headers().contains(RequestHeaders.ATTEMPT)
-                && (exchange.headers().contains(RequestHeaders.OVERWRITE)
-                        || exchange.headers().contains(RequestHeaders.CONTEXT));
     }
 
     private static ContextTokens.@Nullable ClientContext decodeContext(

@@ -101,12 +101,9 @@ final class ReadResponseWriter {
                 });
     }
 
-    static void addPartialHeaders(
-            HttpExchange exchange, @Nullable PartialRead read, boolean includesFlag) {
+    static void addPartialHeaders(HttpExchange exchange, @Nullable PartialRead read) {
         if (read != null) {
-            if (includesFlag) {
-                exchange.header(RequestHeaders.PARTIAL, "true");
-            }
+            exchange.header(RequestHeaders.PARTIAL, "true");
             exchange.header("Coterie-Partial-Read", KeyResult.label(read));
         }
     }
@@ -114,7 +111,7 @@ final class ReadResponseWriter {
     private static void addReadHeaders(HttpExchange exchange, ReadOutcome.Read read, String token) {
         exchange.header(HttpHeaders.VARY, VARY_HEADERS);
         addReceiptHeaders(exchange, read.receipt());
-        addPartialHeaders(exchange, read.partialRead(), true);
+        addPartialHeaders(exchange, read.partialRead());
         if (!read.siblings().context().isEmpty()) {
             exchange.header(RequestHeaders.CONTEXT, token);
         }

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchRouteTest {
 
@@ -142,25 +143,19 @@ class BatchRouteTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "Coterie-Overwrite, true, false",
-        "Coterie-Overwrite, false, false",
-        "Coterie-W, 1, true"
-    })
-    void aWriteThatLacksOnlyTheOverlapIsNoErrorForClientsBefore07(
-            String header, String value, boolean isFlagged) {
-        WriteOutcome partial =
+    @ValueSource(strings = {"Coterie-Overwrite: true", "Coterie-Overwrite: false", "Coterie-W: 1"})
+    void onlyAPartialWriteHasBothHeadersWhateverItsRequestNames(String header) {
+        api.store.nextWrite =
                 new WriteOutcome.Written(CausalContext.EMPTY, api.store.receipt(1))
-                        .asPartial(PartialRead.SOME_PRIMARIES, true);
-        api.store.nextWrite = partial;
-        var response = api.put("/v1/kv/b/k", "v", header + ": " + value);
-        assertThat(response.header("Coterie-Partial-Read")).isEqualTo("some-primaries");
-        assertThat(response.header("Coterie-Partial") != null).isEqualTo(isFlagged);
+                        .asPartial(PartialRead.SOME_PRIMARIES);
 
-        api.store.nextWrite = partial;
-        JsonNode results = sendBatch(List.of(op("delete", "a", "")));
-        assertThat(results.findValuesAsText("partialRead")).containsExactly("some-primaries");
-        assertThat(results.findValues("partial")).isEmpty();
+        var partial = api.put("/v1/kv/b/k", "v", header);
+        var whole = api.put("/v1/kv/b/k", "v", header);
+
+        assertThat(partial.header("Coterie-Partial")).isEqualTo("true");
+        assertThat(partial.header("Coterie-Partial-Read")).isEqualTo("some-primaries");
+        assertThat(whole.header("Coterie-Partial")).isNull();
+        assertThat(whole.header("Coterie-Partial-Read")).isNull();
     }
 
     @Test

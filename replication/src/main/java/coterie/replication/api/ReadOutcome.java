@@ -71,7 +71,7 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
         /** Marks a write that relies on this read as partial, if this read is. */
         public WriteOutcome qualify(WriteOutcome outcome) {
             return shortfall != null && outcome instanceof WriteOutcome.Written written
-                    ? written.asPartial(PartialRead.of(shortfall), lacksOnlyOverlap)
+                    ? written.asPartial(PartialRead.of(shortfall))
                     : outcome;
         }
 

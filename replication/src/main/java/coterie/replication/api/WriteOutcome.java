@@ -18,21 +18,18 @@ public sealed interface WriteOutcome
      *     unknown or a map
      * @param partialRead null unless the read before the write reached too few primaries, so that
      *     earlier values may survive
-     * @param lacksOnlyOverlap whether that read has nevertheless met its own R with primaries. It
-     *     is not sent to peers, because a put or a delete is forwarded only after its read
      */
     record Written(
             CausalContext context,
             QuorumReceipt receipt,
             @Nullable Long latestWriteMillis,
             int siblingCount,
-            @Nullable PartialRead partialRead,
-            boolean lacksOnlyOverlap)
+            @Nullable PartialRead partialRead)
             implements WriteOutcome {
 
         public Written(
                 CausalContext context, QuorumReceipt receipt, @Nullable Long latestWriteMillis) {
-            this(context, receipt, latestWriteMillis, 0, null, false);
+            this(context, receipt, latestWriteMillis, 0, null);
         }
 
         /** Creates a result without a timestamp, for a bucket that keeps siblings. */
@@ -45,12 +42,7 @@ public sealed interface WriteOutcome
         }
 
         public Written asPartial(PartialRead read) {
-            return asPartial(read, false);
-        }
-
-        public Written asPartial(PartialRead read, boolean hasOwnQuorum) {
-            return new Written(
-                    context, receipt, latestWriteMillis, siblingCount, read, hasOwnQuorum);
+            return new Written(context, receipt, latestWriteMillis, siblingCount, read);
         }
     }
 

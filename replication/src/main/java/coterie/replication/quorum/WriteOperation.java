@@ -440,8 +440,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                 round.receipt(shard().self(), shard().epoch()),
                 latestMillis,
                 siblingCount(),
-                null,
-                false);
+                null);
     }
 
     private int siblingCount() {

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Requests for a key on three nodes, in a bucket with other quorums than the default, or with
@@ -253,15 +254,14 @@ class OtherQuorumsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, true", "2, false"})
-    void partialWriteSaysWhetherItsReadHasMetItsOwnR(int r, boolean lacksOnlyOverlap) {
+    @ValueSource(ints = {1, 2})
+    void writeIsPartialWhetherOrNotItsReadHasMetItsOwnR(int r) {
         configure(2, r, 1, Quorum.Kind.SLOPPY, false);
         cluster.crash(nodes.get(1));
 
         for (int entry : List.of(0, 2)) {
-            assertThat((WriteOutcome.Written) write(entry, Write.DELETE, null))
-                    .returns(PartialRead.SOME_PRIMARIES, WriteOutcome.Written::partialRead)
-                    .returns(lacksOnlyOverlap, WriteOutcome.Written::lacksOnlyOverlap);
+            assertThat(partialRead(write(entry, Write.DELETE, null)))
+                    .isEqualTo(PartialRead.SOME_PRIMARIES);
         }
     }
 

@@ -28,6 +28,7 @@ class TunedQuorumsEndToEndTest {
 
     private static final List<String> KEYS = IntStream.range(0, 20).mapToObj(i -> "k" + i).toList();
     private static final String TIMEOUT = "--timeout-ms=60000";
+    private static final String PARTIAL = "Coterie-Partial";
 
     @TempDir private static Path directory;
     @AutoClose private static EmbeddedCluster cluster;
@@ -55,6 +56,19 @@ class TunedQuorumsEndToEndTest {
                             value.getBytes(UTF_8))
                     .requireSuccess();
         }
+    }
+
+    private static String batchOfOne(
+            String op, String bucket, String key, Map<String, String> headers) {
+        String body =
+                "{\"requests\":[{\"op\":\"%s\",\"bucket\":\"%s\",\"key\":\"%s\"}]}"
+                        .formatted(op, bucket, key);
+        return new String(
+                api(0).withHeader("Content-Type", "application/json")
+                        .request("POST", "/v1/batch", headers, body.getBytes(UTF_8))
+                        .requireSuccess()
+                        .body(),
+                UTF_8);
     }
 
     private static void awaitEndOfChange(String bucket) {
@@ -103,6 +117,10 @@ class TunedQuorumsEndToEndTest {
         Path file = Files.writeString(directory.resolve("fast.csv"), "id\nk3\nk4\n");
 
         assertThat(api(0).get("/v1/kv/fast/k0").isPartial()).isFalse();
+        Map<String, String> overwrite = Map.of("Coterie-Overwrite", "true");
+        assertThat(api(0).request("DELETE", "/v1/kv/fast/k6", overwrite, null).header(PARTIAL))
+                .isEqualTo("true");
+        assertThat(batchOfOne("delete", "fast", "k7", Map.of())).contains("\"partial\":true");
         try (Coterie client = cluster.client()) {
             Bucket<String> fast = client.bucket("fast", Codec.TEXT, String::concat);
             assertThat(fast.delete("k0").join().isPartial()).isTrue();

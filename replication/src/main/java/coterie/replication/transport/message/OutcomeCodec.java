@@ -199,8 +199,7 @@ final class OutcomeCodec {
                 receipt,
                 latestMillis,
                 siblingCount,
-                partial == 0 ? null : PARTIAL_READS.get(partial - 1),
-                false);
+                partial == 0 ? null : PARTIAL_READS.get(partial - 1));
     }
 
     private static QuorumReceipt readReceipt(Input in) throws MalformedException {

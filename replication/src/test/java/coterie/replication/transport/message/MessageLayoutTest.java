@@ -516,8 +516,7 @@ class MessageLayoutTest {
                         new QuorumReceipt(List.of(Target.primary(N1)), 1, N1, EPOCH),
                         1_000L,
                         3,
-                        null,
-                        false),
+                        null),
                 "0a"
                         + "00000000000003e8"
                         + CONTEXT_BYTES
