@@ -56,8 +56,8 @@ def latest(times: list[str | None]) -> datetime | None:
     return max(datetime.fromisoformat(time) for time in times if time) if times and all(times) else None
 
 
-def _is_partial(write: httpx.Response) -> bool:
-    return PARTIAL in write.headers or PARTIAL_READ in write.headers
+def _is_partial(response: httpx.Response) -> bool:
+    return PARTIAL in response.headers or PARTIAL_READ in response.headers
 
 
 def _partial_write() -> CoterieError:
@@ -81,7 +81,7 @@ class AsyncKeys(ABC, Generic[T]):
     async def get(self, key: str, *, timeout: Duration | None = None) -> Versioned[T]:
         """Reads a key, and merges its siblings. A value wins over a concurrent delete."""
         response = await self._sender.within(timeout).send("GET", self._target(key))
-        return self._merged(key, response_siblings(response), self._version(response), PARTIAL in response.headers)
+        return self._merged(key, response_siblings(response), self._version(response), _is_partial(response))
 
     async def delete(self, key: str | Versioned[T], *, timeout: Duration | None = None) -> Versioned[T]:
         """Deletes a key, or only what a `Versioned` saw. For a strong key, the latter is a compare-and-set."""

@@ -68,7 +68,7 @@ export const OVERLAP = { "coterie-overlap": "true" };
 export const PARTIAL = "coterie-partial";
 const PARTIAL_READ = "coterie-partial-read";
 
-const isPartialWrite = (write: Reply) => PARTIAL in write.headers || PARTIAL_READ in write.headers;
+const isMarkedPartial = (reply: Reply) => PARTIAL in reply.headers || PARTIAL_READ in reply.headers;
 const LONG_POLL_MS = 30_000;
 
 export const isVersioned = <T>(value: string | Versioned<T>): value is Versioned<T> =>
@@ -263,7 +263,7 @@ export abstract class Keys<T> {
 
   protected fromReply(key: string, reply: Reply): Versioned<T> {
     const read = this.merged(key, this.siblings(key, reply), this.version(reply));
-    return reply.headers[PARTIAL] ? Object.assign(read, { partial: true }) : read;
+    return isMarkedPartial(reply) ? Object.assign(read, { partial: true }) : read;
   }
 
   private siblings(key: string, { status, headers, body }: Reply): Sibling[] {
@@ -312,7 +312,7 @@ export abstract class Keys<T> {
   protected written(key: string, value: T | undefined, reply: Reply | undefined): Versioned<T> {
     if (!reply) return { key };
     const expiresAt = latestExpiry([{ expiresAt: reply.headers["coterie-expires"] }]);
-    return { key, value, version: this.version(reply), expiresAt, ...(isPartialWrite(reply) && { partial: true }) };
+    return { key, value, version: this.version(reply), expiresAt, ...(isMarkedPartial(reply) && { partial: true }) };
   }
 
   protected async replace(scope: Scope, write: Request, version?: string): Promise<Reply | undefined> {
@@ -359,7 +359,7 @@ export abstract class Keys<T> {
     if (/overwrite/i.test(reply.headers["coterie-ignored"] ?? "")) throw partialWrite();
     // A node before 0.7.0 does not describe its read, so the client's read stands for it.
     const read = reply.headers[PARTIAL_READ] ?? shortfall;
-    if (isPartialWrite(reply) && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();
+    if (isMarkedPartial(reply) && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();
     return reply;
   }
 

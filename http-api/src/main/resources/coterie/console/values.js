@@ -101,6 +101,7 @@ export async function parseKeyState(bucket, response) {
   const primaries = (response.headers.get("Coterie-Replicas") ?? "").split(",").filter((node) => !node.includes("("));
   const isPartial =
     response.headers.has("Coterie-Partial") ||
+    response.headers.has("Coterie-Partial-Read") ||
     primaries.length < Number(response.headers.get("Coterie-Quorum-Met")?.split("/")[1]);
   if (response.status === 404) return { values: [], context, version: null, isPartial };
   if (response.status >= 400) throw await parseProblem(response);

@@ -15,6 +15,7 @@ import coterie.ring.Target;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import io.vertx.core.http.HttpHeaders;
+import io.vertx.core.http.HttpMethod;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -45,6 +46,7 @@ final class ReadResponseWriter {
                             RequestHeaders.CONSISTENCY,
                             RequestHeaders.SESSION));
 
+    private static final String PARTIAL_READ = "Coterie-Partial-Read";
     private static final String SIBLINGS_PATH = "/v1/siblings/";
 
     /** Browsers never execute content with exactly one of these types. */
@@ -104,14 +106,29 @@ final class ReadResponseWriter {
     static void addPartialHeaders(HttpExchange exchange, @Nullable PartialRead read) {
         if (read != null) {
             exchange.header(RequestHeaders.PARTIAL, "true");
-            exchange.header("Coterie-Partial-Read", KeyResult.label(read));
+            exchange.header(PARTIAL_READ, KeyResult.label(read));
+        }
+    }
+
+    /**
+     * A GET may be part of an export, which needs no majority, so it only describes what a write
+     * with its context would lack. A HEAD returns no value, so it can only precede such a write.
+     */
+    private static void addPartialHeaders(HttpExchange exchange, ReadOutcome.Read read) {
+        PartialRead reached = read.partialRead();
+        if (reached != null
+                && read.lacksOnlyMajority()
+                && exchange.request().method().equals(HttpMethod.GET)) {
+            exchange.header(PARTIAL_READ, KeyResult.label(reached));
+        } else {
+            addPartialHeaders(exchange, reached);
         }
     }
 
     private static void addReadHeaders(HttpExchange exchange, ReadOutcome.Read read, String token) {
         exchange.header(HttpHeaders.VARY, VARY_HEADERS);
         addReceiptHeaders(exchange, read.receipt());
-        addPartialHeaders(exchange, read.partialRead());
+        addPartialHeaders(exchange, read);
         if (!read.siblings().context().isEmpty()) {
             exchange.header(RequestHeaders.CONTEXT, token);
         }

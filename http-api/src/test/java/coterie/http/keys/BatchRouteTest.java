@@ -34,6 +34,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -158,6 +159,25 @@ class BatchRouteTest {
         assertThat(whole.header("Coterie-Partial-Read")).isNull();
     }
 
+    @ParameterizedTest
+    @CsvSource({"GET, true, ", "HEAD, true, true", "GET, false, true", "HEAD, false, true"})
+    void onlyAGetThatLacksOnlyAMajorityIsNotMarkedPartial(
+            String method, boolean lacksOnlyMajority, @Nullable String mark) {
+        api.store.nextRead =
+                new ReadOutcome.Read(
+                        Siblings.NONE,
+                        api.store.receipt(1),
+                        null,
+                        new Failure.QuorumNotMet(1, 1, List.of(), Failure.Outcome.NOTHING_DONE),
+                        true,
+                        lacksOnlyMajority);
+
+        var response = api.request(method, "/v1/kv/b/k", "Coterie-Overlap: true");
+
+        assertThat(response.header("Coterie-Partial")).isEqualTo(mark);
+        assertThat(response.header("Coterie-Partial-Read")).isNotNull();
+    }
+
     @Test
     void partialReadsAndMapUpdatesLackTheFieldThatReleasedClientsReject() {
         QuorumReceipt receipt = api.store.receipt(2);
@@ -170,6 +190,7 @@ class BatchRouteTest {
                         receipt,
                         null,
                         new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE),
+                        false,
                         false);
 
         JsonNode results =

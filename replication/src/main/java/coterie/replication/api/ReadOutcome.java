@@ -17,17 +17,21 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
      * @param shortfall what the read has reached, if it has missed an expected quorum; otherwise
      *     null
      * @param lacksOnlyOverlap whether it has met its own R with primaries despite a shortfall
+     * @param lacksOnlyMajority whether it has also overlapped the bucket's w. It can then have
+     *     missed only hinted writes, like any complete read, so the shortfall matters only to a
+     *     write that relies on it
      */
     record Read(
             Siblings siblings,
             QuorumReceipt receipt,
             @Nullable Long latestWriteMillis,
             Failure.@Nullable QuorumNotMet shortfall,
-            boolean lacksOnlyOverlap)
+            boolean lacksOnlyOverlap,
+            boolean lacksOnlyMajority)
             implements ReadOutcome {
 
         public Read(Siblings siblings, QuorumReceipt receipt, @Nullable Long latestWriteMillis) {
-            this(siblings, receipt, latestWriteMillis, null, false);
+            this(siblings, receipt, latestWriteMillis, null, false, false);
         }
 
         /** Creates a result without a write time, for a bucket that keeps siblings. */
@@ -43,7 +47,8 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
                     receipt,
                     lastWriteWins ? maxSiblingWriteMillis() : latestWriteMillis,
                     shortfall,
-                    lacksOnlyOverlap);
+                    lacksOnlyOverlap,
+                    lacksOnlyMajority);
         }
 
         /**
@@ -52,7 +57,12 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
          */
         public Read withLatestWriteMillis() {
             return new Read(
-                    siblings, receipt, maxSiblingWriteMillis(), shortfall, lacksOnlyOverlap);
+                    siblings,
+                    receipt,
+                    maxSiblingWriteMillis(),
+                    shortfall,
+                    lacksOnlyOverlap,
+                    lacksOnlyMajority);
         }
 
         /** Whether the read may have missed writes that it was meant to find. */

@@ -71,7 +71,7 @@ public record QuorumRules(
         return joint;
     }
 
-    /** For a listing that must find the writes that W primaries have stored. */
+    /** For an export, which must find the writes that W primaries have stored. */
     public QuorumSpec forOverlappingRead(QuorumSpec read, boolean namesR) {
         // A fallback knows nothing of the writes that only the primaries have received.
         QuorumSpec joint = forRead(read).with(ExtraQuorum.expected(read.n(), read.count()));

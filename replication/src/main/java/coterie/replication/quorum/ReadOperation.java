@@ -1,5 +1,6 @@
 package coterie.replication.quorum;
 
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
@@ -44,6 +45,10 @@ public final class ReadOperation extends Operation<ReadOutcome>
     private final ReadPolicy policy;
     private final ReadReplies replies;
     private final Round round;
+
+    /** The quorums that an overlapping read would expect if it were known to replace nothing. */
+    private final List<ReplicaSet> exportSets;
+
     private int hedges;
     private boolean hasWaitedForContext;
     private WaitScope waitScope = WaitScope.EXPECTED_QUORUMS;
@@ -72,6 +77,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
         this.quorum = quorum;
         PreferenceList list = shard.placement().readList(request.key(), quorum);
         this.round = Round.of(List.of(list), quorum);
+        this.exportSets =
+                request.overlapsWrites() ? exportSets(shard, request, quorum, list) : List.of();
         this.purpose = purpose;
         this.replies = new ReadReplies(purpose == ReadPurpose.REPLACE_MARKERS);
         this.policy =
@@ -81,6 +88,18 @@ public final class ReadOperation extends Operation<ReadOutcome>
                         shard.peers().rank(round.primaries()),
                         shard::isResponsive,
                         shard::isReachable);
+    }
+
+    private static List<ReplicaSet> exportSets(
+            ShardContext shard, GetRequest request, QuorumSpec quorum, PreferenceList list) {
+        BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
+        QuorumSpec own = new QuorumSpec(quorum.n(), quorum.count(), quorum.kind());
+        return QuorumRules.of(shard, bucket, quorum.kind(), request.n())
+                .forOverlappingRead(own, request.r() != null)
+                .extras()
+                .stream()
+                .map(extra -> ReplicaSet.of(list, extra))
+                .toList();
     }
 
     public void start() {
@@ -202,18 +221,24 @@ public final class ReadOperation extends Operation<ReadOutcome>
         tracer().recordReply(node, state);
     }
 
+    private boolean hasOverlappedW() {
+        return request.overlapsWrites()
+                && exportSets.stream().allMatch(set -> set.isCoveredBy(round::stateOf));
+    }
+
     private void writeBackAndRespond() {
         boolean isComplete =
                 round.progress() == QuorumProgress.MET && round.uncoveredSets().isEmpty();
+        boolean lacksOnlyOverlap =
+                !isComplete && round.progress() == QuorumProgress.MET && round.hasEnoughPrimaries();
         ReadOutcome.Read result =
                 new ReadOutcome.Read(
                         replies.merged(),
                         round.receipt(shard().self(), shard().epoch()),
                         null,
                         isComplete ? null : round.quorumNotMet(Failure.Outcome.NOTHING_DONE),
-                        !isComplete
-                                && round.progress() == QuorumProgress.MET
-                                && round.hasEnoughPrimaries());
+                        lacksOnlyOverlap,
+                        lacksOnlyOverlap && hasOverlappedW());
         boolean mustBeMonotonic = round.quorum().isStrictMajority() || dependsOnJoiningNode();
         if (!mustBeMonotonic || !purpose.needsQuorum() || isStoredOnQuorum(result.siblings())) {
             respondUnderLease(result);

@@ -239,6 +239,37 @@ class OtherQuorumsTest {
                 .containsExactly(false, false, true);
     }
 
+    /** An export lists its keys and then reads them, so both must agree on what is complete. */
+    @ParameterizedTest
+    @CsvSource({
+        "2, 1, 2, 2, true",
+        "3, 1, 3, 3, true",
+        "2, 1, 1, 2, false",
+        "2, 2, 2, 2, false",
+        "3, 1, 2, 3, false",
+        "2, 1, 2, 3, false"
+    })
+    void readOfOnePrimaryLacksOnlyTheMajorityIfAnExportsListingIsComplete(
+            int n, int r, int w, int earlierN, boolean isComplete) {
+        configure(earlierN, r, w, Quorum.Kind.SLOPPY, false);
+        configure(n, r, w, Quorum.Kind.SLOPPY, earlierN != n);
+        nodes.subList(1, n).forEach(cluster::crash);
+        if (earlierN > n) {
+            cluster.crash(nodes.get(2));
+        }
+        GetRequest get = new GetRequest(KEY, null, null, null, null, TIMEOUT_NANOS).overlapping();
+        ListRequest list = new ListRequest("b", new byte[0], null, 9, TIMEOUT_NANOS).overlapping();
+
+        ReadOutcome read = send(0, (store, listener) -> store.get(get, listener));
+        ListOutcome listed = send(0, (store, listener) -> store.list(list, listener));
+
+        assertThat((ReadOutcome.Read) read)
+                .returns(true, ReadOutcome.Read::isPartial)
+                .returns(isComplete, ReadOutcome.Read::lacksOnlyMajority);
+        assertThat(listed instanceof ListOutcome.Listed page && !page.isPartial())
+                .isEqualTo(isComplete);
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 1, 0, 3, 3, 2", "3, 1, 2, 1, 1, 0", "3, 1, 2, 3, 3, 0"})
     void requestsFindWhatOnlyAnEarlierQuorumStores(

@@ -8,7 +8,12 @@ import coterie.replication.Node;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.ListRequest.Purpose;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.RangeRequest;
+import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -18,13 +23,16 @@ import coterie.replication.testkit.VersionPlan;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.Target;
 import coterie.simulator.cluster.SteadyLoad.Request;
 import coterie.simulator.cluster.SteadyLoad.Sample;
+import coterie.storage.KeyRange;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -34,8 +42,8 @@ import java.util.stream.Stream;
  */
 final class OutageTrial implements Interceptor {
 
-    private static final int N = 3;
-    private static final int EARLIER_N = 2;
+    private static final int DEFAULT_N = 3;
+    private static final int PAGE_KEYS = 5;
 
     /** Longer than a ring lease, an election and the failure detector need. */
     private static final long DOWN_MILLIS = 20_000;
@@ -100,24 +108,36 @@ final class OutageTrial implements Interceptor {
         }
     }
 
-    /** A row with several types is a batch. */
-    record Row(Setting setting, String name, List<SteadyLoad.Type> types) {
+    /**
+     * A row with several types is a batch.
+     *
+     * @param purpose what a listing or an overlapping read is for
+     */
+    record Row(Setting setting, String name, List<SteadyLoad.Type> types, Purpose purpose) {
+        Row(Setting setting, String name, List<SteadyLoad.Type> types) {
+            this(setting, name, types, Purpose.BROWSE);
+        }
+
         static Row batch(Setting setting) {
             return new Row(setting, "batch", BATCH);
         }
     }
 
+    private final int n;
+    private final int earlierN;
     private final Situation situation;
     private final SimulatedCluster cluster;
     private final SteadyLoad load;
     private final List<NodeId> faulty;
     private int keyCount;
 
-    OutageTrial(int nodes, Situation situation) {
+    OutageTrial(int nodes, int n, Situation situation) {
         SplittableRandom random = new SplittableRandom(1);
         Scenario scenario =
                 SickNodeCheck.scenario(1, nodes, LatencyModel.STEADY, PlantedFault.NONE)
                         .with(MembershipChurn.fixedRing(situation.versions()));
+        this.n = n;
+        this.earlierN = n - 1;
         this.situation = situation;
         this.cluster = SickNodeCheck.startCluster(scenario, random, this);
         this.load = new SteadyLoad(cluster, random, cluster::processes);
@@ -132,7 +152,8 @@ final class OutageTrial implements Interceptor {
     Map<Row, List<Sample>> run(List<Row> rows) {
         List<Setting> settings = rows.stream().map(Row::setting).distinct().toList();
         load.initializeStrongKeys();
-        setN(settings, situation.changesN() ? EARLIER_N : N);
+        // Otherwise a held upgrade would keep the default as an earlier n.
+        setN(settings, situation.changesN() ? earlierN : n, n != DEFAULT_N);
         Map<Row, List<Request>> requests = new LinkedHashMap<>();
         rows.forEach(row -> requests.put(row, requestsOf(row)));
         requests.values().forEach(each -> each.forEach(load::prepare));
@@ -144,7 +165,7 @@ final class OutageTrial implements Interceptor {
         beginSituation(settings);
         Outage outage = forecast(voters);
         Map<Row, List<Sample>> samples = new LinkedHashMap<>();
-        requests.forEach((row, each) -> samples.put(row, send(each)));
+        requests.forEach((row, each) -> samples.put(row, send(row, each)));
         advance(2 * SteadyLoad.TIMEOUT_NANOS / MILLIS);
         requests.forEach((row, each) -> assertThat(samples.get(row)).hasSameSizeAs(each));
         assertThat(cluster.violations().toList()).isEmpty();
@@ -167,7 +188,11 @@ final class OutageTrial implements Interceptor {
                     type == SteadyLoad.Type.GET
                             ? outage.toRead(bucket, cluster.partitioner().of(key))
                             : outage.toWrite(bucket, cluster.partitioner().of(key));
-            assertThat(sample.outcome() instanceof Failure)
+            // The forecast does not count on a read that only fallbacks have served.
+            boolean hasReadNoPrimary =
+                    sample.outcome() instanceof ReadOutcome.Read read
+                            && read.receipt().replicas().stream().noneMatch(Target::isPrimary);
+            assertThat(sample.outcome() instanceof Failure || hasReadNoPrimary)
                     .as("%s, %s: %s was forecast for %s", situation, row, obstacle, sample)
                     .isEqualTo(obstacle != null);
         }
@@ -183,7 +208,7 @@ final class OutageTrial implements Interceptor {
         faulty.forEach(node -> cluster.machine(node).crash());
         advance(DOWN_MILLIS);
         if (situation.changesN()) {
-            setN(settings, N);
+            setN(settings, n, false);
         }
     }
 
@@ -205,12 +230,12 @@ final class OutageTrial implements Interceptor {
         }
     }
 
-    private void setN(List<Setting> settings, int n) {
+    private void setN(List<Setting> settings, int newN, boolean forgets) {
         Node node = cluster.machine(healthyNodes().getFirst()).process().node();
         for (Setting setting : settings) {
             List<ProposalResult> results = new ArrayList<>();
             node.changeBucket(
-                    new Command.SetBucket(setting.bucket(), setting.properties(n)),
+                    new Command.SetBucket(setting.bucket(), setting.properties(newN), forgets),
                     SteadyLoad.TIMEOUT_NANOS,
                     (result, _) -> results.add(result));
             while (results.isEmpty()) {
@@ -222,19 +247,24 @@ final class OutageTrial implements Interceptor {
                                     .bucket(setting.bucket())
                                     .earlierN()
                                     .values()
-                                    .contains(EARLIER_N))
-                    .isEqualTo(situation.changesN() && n == N);
+                                    .contains(earlierN))
+                    .isEqualTo(situation.changesN() && newN == n);
         }
     }
 
     private List<Request> requestsOf(Row row) {
         String bucket = row.setting.bucket();
         Quorum.Kind kind = row.setting.kind();
+        if (row.types.contains(SteadyLoad.Type.LIST)) {
+            Key key = newKey(bucket, _ -> true);
+            return List.of(
+                    new Request(SteadyLoad.Type.LIST, kind, key, healthyNodes().getLast(), 0));
+        }
         if (row.types.size() == 1) {
-            Key key =
-                    newKey(bucket, each -> cluster.primaries(each, EARLIER_N).containsAll(faulty));
+            int first = Math.max(earlierN, faulty.size());
+            Key key = newKey(bucket, each -> cluster.primaries(each, first).containsAll(faulty));
             NodeId through =
-                    cluster.primaries(key, N).stream()
+                    cluster.primaries(key, DEFAULT_N).stream()
                             .filter(healthyNodes()::contains)
                             .findFirst()
                             .orElseThrow();
@@ -259,12 +289,13 @@ final class OutageTrial implements Interceptor {
     }
 
     /** The samples arrive as time advances. Their times count from now. */
-    private List<Sample> send(List<Request> requests) {
+    private List<Sample> send(Row row, List<Request> requests) {
         long startNanos = cluster.scheduler().now();
         List<Sample> samples = new ArrayList<>();
         for (Request request : requests) {
-            load.send(
+            send(
                     request,
+                    row.purpose,
                     outcome ->
                             samples.add(
                                     new Sample(
@@ -273,6 +304,37 @@ final class OutageTrial implements Interceptor {
                                             outcome)));
         }
         return samples;
+    }
+
+    private void send(Request request, Purpose purpose, Consumer<Object> listener) {
+        KeyValueStore store = cluster.machine(request.through()).process().node().ordinaryKeys();
+        Key key = request.key();
+        long nanos = SteadyLoad.TIMEOUT_NANOS;
+        switch (request.type()) {
+            case LIST ->
+                    store.list(
+                            new ListRequest(
+                                    key.bucket(),
+                                    key.bytes(),
+                                    null,
+                                    PAGE_KEYS,
+                                    null,
+                                    null,
+                                    request.kind(),
+                                    nanos,
+                                    purpose),
+                            listener::accept);
+            case RANGE -> {
+                PartitionId partition = cluster.partitioner().of(key);
+                KeyRange range =
+                        new KeyRange(key.bucket(), partition, key.bytes(), null, null, false);
+                store.range(
+                        new RangeRequest(
+                                range, PAGE_KEYS, 1 << 20, null, null, request.kind(), nanos),
+                        listener::accept);
+            }
+            default -> load.send(request, listener);
+        }
     }
 
     private List<NodeId> healthyNodes() {

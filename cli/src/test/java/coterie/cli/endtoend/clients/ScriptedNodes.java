@@ -220,11 +220,8 @@ final class ScriptedNodes {
                 }
                 read(request, "n1,n2", "2/2");
             }
-            case "partial-404" -> {
-                request.response().putHeader("Coterie-Partial", "true");
-                request.response().putHeader("Coterie-Coordinator", "n1");
-                problem(request, 404, "not-found", "not-applied");
-            }
+            case "partial-404" -> partialMiss(request, "Coterie-Partial", "true");
+            case "lacks-majority" -> partialMiss(request, "Coterie-Partial-Read", "some-primaries");
             case "partial-result" ->
                     respond(
                             request,
@@ -346,6 +343,12 @@ final class ScriptedNodes {
             fields += ",\"partialRead\":\"" + read + "\"";
         }
         respond(request, 200, "{" + fields + "}");
+    }
+
+    private static void partialMiss(HttpServerRequest request, String header, String value) {
+        request.response().putHeader(header, value);
+        request.response().putHeader("Coterie-Coordinator", "n1");
+        problem(request, 404, "not-found", "not-applied");
     }
 
     private static void read(HttpServerRequest request, String replicas, String quorum) {

@@ -58,14 +58,13 @@ class TunedQuorumsEndToEndTest {
         }
     }
 
-    private static String batchOfOne(
-            String op, String bucket, String key, Map<String, String> headers) {
+    private static String batchOfOne(String op, String bucket, String key) {
         String body =
                 "{\"requests\":[{\"op\":\"%s\",\"bucket\":\"%s\",\"key\":\"%s\"}]}"
                         .formatted(op, bucket, key);
         return new String(
                 api(0).withHeader("Content-Type", "application/json")
-                        .request("POST", "/v1/batch", headers, body.getBytes(UTF_8))
+                        .request("POST", "/v1/batch", Map.of(), body.getBytes(UTF_8))
                         .requireSuccess()
                         .body(),
                 UTF_8);
@@ -120,7 +119,7 @@ class TunedQuorumsEndToEndTest {
         Map<String, String> overwrite = Map.of("Coterie-Overwrite", "true");
         assertThat(api(0).request("DELETE", "/v1/kv/fast/k6", overwrite, null).header(PARTIAL))
                 .isEqualTo("true");
-        assertThat(batchOfOne("delete", "fast", "k7", Map.of())).contains("\"partial\":true");
+        assertThat(batchOfOne("delete", "fast", "k7")).contains("\"partial\":true");
         try (Coterie client = cluster.client()) {
             Bucket<String> fast = client.bucket("fast", Codec.TEXT, String::concat);
             assertThat(fast.delete("k0").join().isPartial()).isTrue();
@@ -139,6 +138,32 @@ class TunedQuorumsEndToEndTest {
         assertThat(cluster.run(0, "export", "fast", "--r=2", TIMEOUT).assertSuccess())
                 .contains("k19");
         restartThirdNode();
+    }
+
+    /**
+     * The export of 0.7.0 fails on {@code Coterie-Partial}, and clients precede a delete by HEAD.
+     */
+    @Test
+    void withTwoReplicasAndANodeDownOnlyDeletesArePartial() throws Exception {
+        cluster.run(0, "bucket", "pairs", "--n=2", "--r=1", "--w=2", TIMEOUT).assertSuccess();
+        awaitEndOfChange("pairs");
+        overwriteAll("pairs", "old");
+        killThirdNode();
+        Map<String, String> overlap = Map.of(ApiClient.OVERLAP_HEADER, "true");
+        List<String> paths = KEYS.stream().map(key -> "/v1/kv/pairs/" + key).toList();
+
+        assertThat(paths.stream().map(path -> api(0).request("GET", path, overlap, null)))
+                .allMatch(response -> response.status() == 200 && response.header(PARTIAL) == null);
+        assertThat(cluster.run(0, "export", "pairs", TIMEOUT).assertSuccess().lines())
+                .hasSameSizeAs(KEYS);
+        for (String method : List.of("HEAD", "DELETE")) {
+            assertThat(paths.stream().map(path -> api(0).request(method, path, overlap, null)))
+                    .anyMatch(response -> response.header(PARTIAL) != null);
+        }
+        restartThirdNode();
+        // Another test exports all buckets with a node down.
+        configure("pairs", "--n=3");
+        awaitEndOfChange("pairs");
     }
 
     @Test
