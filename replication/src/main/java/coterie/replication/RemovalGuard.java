@@ -162,6 +162,8 @@ public final class RemovalGuard implements PeerListener {
             case Refusal.Replaced _ -> stopAsReplaced();
             case Refusal.Outdated outdated ->
                     stopDirectory(outdatedReason(outdated), host::onOutdated);
+            case Refusal.Unchecked unchecked ->
+                    stopDirectory(uncheckedReason(unchecked), host::onOutdated);
         }
     }
 
@@ -201,7 +203,7 @@ public final class RemovalGuard implements PeerListener {
         return ("this data directory is an old copy that could bring deleted keys back: it is from %s,"
                         + " and %s knows that tombstones from as late as %s have been purged. Keys"
                         + " that were deleted in between would return, as could values that were"
-                        + " overwritten. To accept that, start it with %s--accept-old-copy %s."
+                        + " overwritten. To accept that, start it with %s."
                         + " Otherwise keep it, because it may hold the last copy of a key: start the"
                         + " node on another, empty directory with --join, and recover such keys with"
                         + " 'coterie export-all --from-data'")
@@ -209,10 +211,22 @@ public final class RemovalGuard implements PeerListener {
                         Instant.ofEpochMilli(clock.toWallTime(outdated.currentAtMillis())),
                         outdated.reporter(),
                         Instant.ofEpochMilli(clock.toWallTime(outdated.watermarkMillis())),
-                        outdated.isReadmitted()
-                                ? "--readmit " + HexFormat.of().toHexDigits(directory.value()) + " "
-                                : "",
-                        HexFormat.of().toHexDigits(outdated.copyId()));
+                        acceptanceFlags(outdated.copyId(), outdated.isReadmitted()));
+    }
+
+    private String uncheckedReason(Refusal.Unchecked unchecked) {
+        return "an earlier start found that this data directory could bring deleted keys back, and no"
+                + " member has responded to check that again. Start the other members, and then"
+                + " this one. To accept the risk instead, start it with "
+                + acceptanceFlags(unchecked.copyId(), unchecked.isReadmitted());
+    }
+
+    /** A readmission has given the directory a new id, which the next start must name. */
+    private String acceptanceFlags(long copyId, boolean isReadmitted) {
+        HexFormat hex = HexFormat.of();
+        return (isReadmitted ? "--readmit " + hex.toHexDigits(directory.value()) + " " : "")
+                + "--accept-old-copy "
+                + hex.toHexDigits(copyId);
     }
 
     private String removalReason() {

@@ -1,12 +1,13 @@
 package coterie.server;
 
+import coterie.replication.rollback.RunHistory;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
  * The file {@code coterie.collected}, which only releases before 0.9.0 write. They assumed a purge
- * whenever it was missing, so it proves none.
+ * at a directory's first start, so the file alone proves none.
  *
  * @param lastPurgeMillis an upper bound on the wall time of their last purge, or 0
  * @param storedUpToMillis an upper bound on when they stored the purged tombstones, or 0
@@ -14,6 +15,13 @@ import java.nio.ByteBuffer;
 record LegacyPurgeTimes(long lastPurgeMillis, long storedUpToMillis) {
 
     private static final LegacyPurgeTimes NONE = new LegacyPurgeTimes(0, 0);
+
+    /** Whether it was written after the directory's first known start, and so by a real purge. */
+    boolean isRealPurge(RunHistory history) {
+        long firstStartMillis =
+                history.localRuns().isEmpty() ? 0 : history.localRuns().getFirst().runOrder();
+        return firstStartMillis > 0 && lastPurgeMillis > firstStartMillis;
+    }
 
     static LegacyPurgeTimes read(DurableFile file) {
         try {
@@ -24,7 +32,7 @@ record LegacyPurgeTimes(long lastPurgeMillis, long storedUpToMillis) {
             }
             return NONE;
         } catch (IOException _) {
-            // It can only cause a warning, which is no reason not to start.
+            // The other members know of the same purges.
             return NONE;
         }
     }

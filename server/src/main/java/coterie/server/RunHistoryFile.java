@@ -35,10 +35,16 @@ final class RunHistoryFile {
     RunHistoryFile(DurableFile file, Start start, LegacyPurgeTimes legacy, Mailbox mailbox)
             throws StartException {
         this.store = new FileStateStore(file, "the record of member restarts", mailbox);
+        RunHistory history = read(file).withEstimatedCurrentAt(legacy.lastPurgeMillis());
+        if (legacy.isRealPurge(history)) {
+            history =
+                    history.withPurges(
+                            history.purges().withWatermarkAtLeast(legacy.storedUpToMillis()));
+        }
         this.rollbackInputs =
                 new RollbackInputs(
                         start.runId,
-                        read(file).withEstimatedCurrentAt(legacy.lastPurgeMillis()),
+                        history,
                         start.fileIdentity,
                         store,
                         start.directoryId,

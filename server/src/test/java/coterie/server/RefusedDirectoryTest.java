@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
+import coterie.replication.rollback.ProcessRun;
 import coterie.replication.rollback.PurgeClock;
 import coterie.replication.rollback.PurgeHistory;
 import coterie.replication.rollback.RollbackInputs;
@@ -17,10 +18,14 @@ import coterie.storage.lmdb.LockedDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Follows a directory's files and its settings to the inputs of the rollback check. */
 class RefusedDirectoryTest {
@@ -79,14 +84,33 @@ class RefusedDirectoryTest {
     @Test
     void refusalByRelease080IsCheckedAgainAndItsRecordOfPurgesIsAGuess() throws Exception {
         directory.removalFile().write(new byte[] {2});
-        new DurableFile(path, "coterie.collected")
-                .write(ByteBuffer.allocate(16).putLong(9_000).putLong(5_000).array());
+        writeLegacyPurge();
 
         RollbackInputs inputs = start();
 
         assertThat(directory.removalFile().path()).doesNotExist();
         assertThat(inputs.history()).isEqualTo(HISTORY.withPurges(HISTORY.purges().withRefusal()));
         assertThat(inputs.guessedPurgeMillis()).isEqualTo(5_000);
+    }
+
+    /** An older release assumed a purge just before it recorded a directory's first run. */
+    @ParameterizedTest
+    @CsvSource({"8999, 5000", "9000, 7", "0, 7"})
+    void purgeOfAnOlderReleaseCountsOnlyIfItFollowedTheFirstStart(long firstStart, long watermark)
+            throws Exception {
+        List<ProcessRun> runs =
+                List.of(new ProcessRun(1, 0, 0, firstStart), new ProcessRun(2, 0, 0, 9_500));
+        directory
+                .runHistoryFile()
+                .write(new RunHistory(runs, new TreeMap<>(), 0, 0, 1, HISTORY.purges()).encode());
+        writeLegacyPurge();
+
+        assertThat(start().history().purges().watermarkMillis()).isEqualTo(watermark);
+    }
+
+    private void writeLegacyPurge() throws IOException {
+        new DurableFile(path, "coterie.collected")
+                .write(ByteBuffer.allocate(16).putLong(9_000).putLong(5_000).array());
     }
 
     @Test

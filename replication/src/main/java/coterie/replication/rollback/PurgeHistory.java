@@ -30,6 +30,10 @@ public record PurgeHistory(
         return new PurgeHistory(clock, watermarkMillis, true, acceptance);
     }
 
+    public PurgeHistory withWatermarkAtLeast(long millis) {
+        return new PurgeHistory(clock, Math.max(watermarkMillis, millis), wasRefused, acceptance);
+    }
+
     void encode(Output out) {
         clock.encode(out);
         out.u64(watermarkMillis);

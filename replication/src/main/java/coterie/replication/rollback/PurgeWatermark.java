@@ -32,9 +32,11 @@ public final class PurgeWatermark {
         this.environment = environment;
         this.startNanos = environment.nanos();
         this.lastReadingNanos = startNanos;
-        this.startMillis =
-                Math.max(wallMillis, Math.max(stored.millis(), history.currentAtMillis()));
         this.millis = history.purges().watermarkMillis();
+        this.startMillis =
+                Math.max(
+                        Math.max(wallMillis, millis),
+                        Math.max(stored.millis(), history.currentAtMillis()));
         // The previous run may have written for this long after its last save.
         long unsavedMillis = RollbackGuard.CHECKPOINT_INTERVAL_NANOS / NANOS_PER_MILLI;
         this.clock = stored.withReading(wallMillis, startMillis, unsavedMillis);

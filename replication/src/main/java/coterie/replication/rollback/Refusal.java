@@ -22,6 +22,9 @@ public sealed interface Refusal {
             boolean isReadmitted)
             implements Refusal {}
 
+    /** An earlier start found it outdated, and no member has replied to check that again. */
+    record Unchecked(long copyId, boolean isReadmitted) implements Refusal {}
+
     /** It would displace a younger directory. */
     record Replaced() implements Refusal {}
 }

@@ -125,6 +125,8 @@ record ReturnCheck(
         Refusal refusal = null;
         if (isReplaced(replies, members.otherDirectory)) {
             refusal = new Refusal.Replaced();
+        } else if (isStillRefused() && isAlone(replies, progress)) {
+            refusal = new Refusal.Unchecked(history.copyId(), isReadmitted);
         } else if (isFromThePast && !isAccepted) {
             refusal = purge;
         }
@@ -173,6 +175,10 @@ record ReturnCheck(
                 .map(Reply::witnessed)
                 .filter(run -> !history.isConsistentWith(run))
                 .toList();
+    }
+
+    private static boolean isAlone(Collection<Reply> replies, Progress progress) {
+        return replies.isEmpty() && !progress.hasServed && progress.elapsedNanos >= TIMEOUT_NANOS;
     }
 
     private static boolean hasWaited(List<NodeId> pending, Members members, Progress progress) {

@@ -13,8 +13,8 @@ import coterie.replication.shard.StateStore;
  * @param isReadmitted whether an operator lets the directory displace a younger one
  * @param acceptedCopyId the {@link RunHistory#copyId} of a copy that an operator lets serve even if
  *     it is outdated, or 0
- * @param guessedPurgeMillis what a release before 0.9.0 kept instead of a {@link PurgeWatermark},
- *     or 0
+ * @param guessedPurgeMillis the {@link PurgeWatermark} that a release before 0.9.0 may only have
+ *     assumed, or 0
  */
 public record RollbackInputs(
         long runId,

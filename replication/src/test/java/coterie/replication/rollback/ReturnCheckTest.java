@@ -61,6 +61,7 @@ class ReturnCheckTest {
         return switch (verdict.refusal()) {
             case null -> verdict.action().name();
             case Refusal.Outdated _ -> "outdated";
+            case Refusal.Unchecked _ -> "unchecked";
             case Refusal.Replaced _ -> "replaced";
         };
     }
@@ -208,6 +209,15 @@ class ReturnCheckTest {
         assertThat(isolated.action()).isEqualTo(Action.SERVE);
         assertThat(isolated.isCurrent()).isFalse();
         assertThat(single.isCurrent()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"refused, 4, HOLD", "refused, 5, unchecked", "refused accepted, 5, SERVE"})
+    void refusalStandsIfNoMemberReplies(String flags, long seconds, String expected) {
+        Progress progress = new Progress(seconds * SECOND, false, false, false);
+
+        assertThat(describe(check(flags).verdict(List.of(), members(OTHERS, null), progress)))
+                .isEqualTo(expected);
     }
 
     @Test

@@ -395,11 +395,9 @@ class IdentityProcessesTest {
 
         stop(n1);
         NodeUnderTest alone = launch("copy", "n2", 1, options);
-        PartitionableCluster.await(
-                "it says what it waits for", () -> alone.stderr().contains("it waits for [n1]"));
-        assertThat(client(1).get("/health/ready").status()).isEqualTo(503);
-        n1 = launch("one", "n1", 0, options);
         assertThat(alone.exitStatus()).isEqualTo(3);
+        assertThat(alone.stderr()).contains("no member has responded", flag.replace('=', ' '));
+        n1 = launch("one", "n1", 0, options);
 
         options[1] = flag;
         NodeUnderTest accepted = launch("copy", "n2", 1, options);

@@ -355,6 +355,19 @@ class ReleasedVersionsTest {
         assertDoesNotServe("outdated", "n1", "n3=" + addressOfN3);
     }
 
+    @Test
+    @Tag("ci")
+    void refusalByVersion080IsCheckedAgain() throws Exception {
+        unpack("0.8.0");
+        Files.move(dir.resolve("data/n1"), dir.resolve("newer"));
+        Files.move(dir.resolve("recent"), dir.resolve("data/n1"));
+        Files.copy(dir.resolve("outdated.marker"), dir.resolve("data/n1/coterie.removed"));
+
+        assertDoesNotServe(
+                "data/n1", "n1", "n3=127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst());
+        awaitPeerAddress(start("data"), 0);
+    }
+
     @ParameterizedTest
     @Tag("ci")
     @ValueSource(strings = {"0.7.0", "0.8.0"})
