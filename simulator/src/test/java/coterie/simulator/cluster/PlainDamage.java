@@ -15,10 +15,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +34,13 @@ final class PlainDamage {
         CORRUPT_RECORD,
         SALVAGE,
         MISSING_SHARD
+    }
+
+    /** What is gone before a salvage. */
+    enum Extent {
+        RECORD,
+        ALL_RECORDS,
+        DATA_FILE
     }
 
     private final PlainTimeline timeline;
@@ -72,14 +83,18 @@ final class PlainDamage {
                         if (!cluster.isHealing()
                                 && !victim.isRetired()
                                 && victim.metadataLogDisk() != null) {
-                            damage(kind, victim, key);
+                            damage(kind, victim, key, this::drawExtent);
                             restart.accept(victim);
                         }
                     }
                 });
     }
 
-    private void damage(Kind kind, Machine victim, Key key) {
+    private Extent drawExtent() {
+        return PlainDraw.pick(random, List.of(Extent.values()));
+    }
+
+    void damage(Kind kind, Machine victim, Key key, Supplier<Extent> extent) {
         if (kind != Kind.CORRUPT_RECORD) {
             victim.crash();
         }
@@ -96,10 +111,7 @@ final class PlainDamage {
                         }
                         yield List.of();
                     }
-                    case SALVAGE -> {
-                        loseRows(victim.disks().disk(shard), key);
-                        yield victim.salvage(shard).lostRecords();
-                    }
+                    case SALVAGE -> salvage(victim, key, extent.get(), before.keySet());
                     case MISSING_SHARD -> {
                         victim.loseShardDirectory(shard);
                         yield victim.disks().partitionsOf(shard);
@@ -112,6 +124,7 @@ final class PlainDamage {
         timeline.record(
                 "%s on %s hits %s keys and the ranges %s"
                         .formatted(kind, victim.id(), hit.size(), ranges));
+        oracle.losses.onRecordsLost(victim.id(), ranges, oracle.keys());
         oracle.losses.onDamage(victim.id(), hit, ranges);
         for (Key other : hit) {
             timeline.record(other, () -> "  its copy is damaged");
@@ -121,36 +134,67 @@ final class PlainDamage {
         }
     }
 
+    /**
+     * Returns the partitions that have lost a record, and those that the command tells the operator
+     * of, because it cannot always narrow a gap down to one.
+     */
+    private Set<PartitionId> salvage(Machine victim, Key key, Extent extent, Set<Key> keysOfShard) {
+        int shard = victim.disks().shardOf(key);
+        Predicate<Key> hasRow =
+                other -> victim.durableRecord(other) != RecordLookup.Missing.MISSING;
+        List<Key> stored = keysOfShard.stream().filter(hasRow).toList();
+        loseRows(victim.disks().disk(shard), key, extent);
+        Set<PartitionId> ranges = new TreeSet<>(victim.salvage(shard).lostRecords());
+        stored.stream()
+                .filter(hasRow.negate())
+                .map(oracle.losses::partitionOf)
+                .forEach(ranges::add);
+        return ranges;
+    }
+
     /** The disk may have had the last copy of a damaged key, and a snapshot may bring one back. */
     @Nullable Machine loseDisk(Supplier<@Nullable Machine> loss) {
         List<Key> endangered =
                 oracle.keys().stream()
                         .filter(key -> oracle.losses.isHit(key) && !hasNoCopy(key))
                         .toList();
+        List<SimulatedDisk> disksBefore = allDisks();
         Machine victim = loss.get();
         if (victim == null) {
             return null;
         }
-        oracle.keys().stream().filter(key -> !hasNoCopy(key)).forEach(oracle.losses::onReplaced);
+        for (int shard = 0; shard < victim.shardCount(); shard++) {
+            if (!disksBefore.contains(victim.disks().disk(shard))) {
+                oracle.losses.onRecordsLost(
+                        victim.id(), victim.disks().partitionsOf(shard), oracle.keys());
+            }
+        }
+        oracle.keys().stream().filter(key -> !hasNoCopy(key)).forEach(oracle.losses::onCopyExists);
         endangered.stream()
                 .filter(this::hasNoCopy)
                 .forEach(key -> oracle.losses.onLastCopyDestroyed(key, victim));
         return victim;
     }
 
+    private List<SimulatedDisk> allDisks() {
+        return cluster.machines().stream()
+                .flatMap(machine ->
+                        IntStream.range(0, machine.shardCount()).mapToObj(machine.disks()::disk))
+                .toList();
+    }
+
     private boolean hasNoCopy(Key key) {
         return cluster.machines().stream().allMatch(machine -> copies(machine, key).isEmpty());
     }
 
-    /** Loses the key's record, all records or the whole data file. */
-    private void loseRows(SimulatedDisk disk, Key key) {
-        switch (random.nextInt(3)) {
-            case 0 ->
+    private void loseRows(SimulatedDisk disk, Key key, Extent extent) {
+        switch (extent) {
+            case RECORD ->
                     disk.loseRow(
                             ShardTable.RECORDS,
                             KeyCodec.recordKey(cluster.partitioner().of(key), key));
-            case 1 -> disk.revertTable(ShardTable.RECORDS, new SimulatedDisk());
-            default ->
+            case ALL_RECORDS -> disk.revertTable(ShardTable.RECORDS, new SimulatedDisk());
+            case DATA_FILE ->
                     Stream.of(ShardTable.values())
                             .forEach(table -> disk.revertTable(table, new SimulatedDisk()));
         }

@@ -7,19 +7,24 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.LossMarker;
-import coterie.storage.PendingRepair;
 import coterie.storage.RecordLookup;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Derives from the injected damage which losses the cluster must report, and which it may. */
+/**
+ * Derives from the injected damage which losses the cluster must report, and which it may. It knows
+ * nothing of how nodes track them, or a wrong marker could excuse itself.
+ */
 final class PlainLosses {
     /**
      * @param keys those whose copy on the node is gone
@@ -33,12 +38,27 @@ final class PlainLosses {
             Collection<PartitionId> ranges,
             List<ClusterMetadata> states) {}
 
+    /**
+     * Damage or a lost disk has taken a node's records of a partition.
+     *
+     * @param holders the nodes that had a value of each key then, until it is replaced
+     */
+    private record Gap(
+            long nanos, NodeId node, PartitionId partition, Map<Key, List<NodeId>> holders) {}
+
     private final PlainTimeline timeline;
     private final SimulatedCluster cluster;
     private final List<Damage> damages = new ArrayList<>();
     private final Set<Key> destroyed = new TreeSet<>();
     private final Set<Key> destroyedBeforeUpgrade = new TreeSet<>();
     private final Set<Key> namedBeforeUpgrade = new TreeSet<>();
+    private final List<Gap> gaps = new ArrayList<>();
+
+    /** When each node was left with a corrupt record of the key, so that it knows what it lacks. */
+    private final Map<Key, Map<NodeId, Long>> corruptedAtNanos = new TreeMap<>();
+
+    private final Set<PartitionId> acceptedRanges = new TreeSet<>();
+    private final Map<Excuse, Set<Object>> excused = new EnumMap<>(Excuse.class);
     private long safeAtNanos;
     private long acceptsUntilNanos;
 
@@ -47,32 +67,74 @@ final class PlainLosses {
         this.cluster = timeline.cluster;
     }
 
+    /** Notes that the excuse applies to a key or a range, if it does, and returns that. */
+    boolean excuseIf(boolean applies, Excuse excuse, Object subject) {
+        if (applies) {
+            excused.computeIfAbsent(excuse, _ -> new HashSet<>()).add(subject);
+        }
+        return applies;
+    }
+
+    /** The number of keys or ranges to which the excuse has applied. */
+    int count(Excuse excuse) {
+        return excused.getOrDefault(excuse, Set.of()).size();
+    }
+
+    /** The node has lost records of these partitions. The keys are all that were ever written. */
+    void onRecordsLost(NodeId node, Collection<PartitionId> partitions, List<Key> keys) {
+        for (PartitionId partition : partitions) {
+            Map<Key, List<NodeId>> holders = new TreeMap<>();
+            for (Key key : keys) {
+                if (partitionOf(key).equals(partition)) {
+                    holders.put(key, nodesWithValueOf(key));
+                    if (cluster.machine(node).durableRecord(key) instanceof RecordLookup.Missing) {
+                        corruptionsOf(key).remove(node);
+                    }
+                }
+            }
+            gaps.add(new Gap(timeline.now(), node, partition, holders));
+        }
+    }
+
+    private List<NodeId> nodesWithValueOf(Key key) {
+        return cluster.machines().stream()
+                .filter(machine -> !machine.durableRecord(key).siblings().isAbsent())
+                .map(Machine::id)
+                .toList();
+    }
+
+    private Map<NodeId, Long> corruptionsOf(Key key) {
+        return corruptedAtNanos.computeIfAbsent(key, _ -> new TreeMap<>());
+    }
+
     void onDamage(NodeId node, List<Key> keys, Collection<PartitionId> ranges) {
         // A snapshot has the records and the metadata of an earlier n.
         long sinceNanos = cluster.machine(node).restoredAtNanos() >= safeAtNanos ? 0 : safeAtNanos;
         damages.add(
                 new Damage(timeline.now(), node, keys, ranges, timeline.statesSince(sinceNanos)));
-        // The damage may have destroyed the last record that named a lost key. See isNoticeable.
+        keys.stream()
+                .filter(key -> isCorruptOn(cluster.machine(node), key))
+                .forEach(key -> corruptionsOf(key).put(node, timeline.now()));
         destroyed.removeIf(key ->
-                ranges.contains(partitionOf(key))
-                        && !mayBeLost(key.bucket(), partitionOf(key))
-                        && cluster.machines().stream()
-                                .noneMatch(machine -> machine.durableRecord(key).isLost()));
+                excuseIf(
+                        ranges.contains(partitionOf(key))
+                                && !mayBeLost(key.bucket(), partitionOf(key))
+                                && !isKnownToBeMissing(key),
+                        Excuse.NAME_DESTROYED,
+                        key));
     }
 
     void onLastCopyDestroyed(Key key, Machine victim) {
-        if (isNoticeable(key, victim) && timeline.now() > acceptsUntilNanos) {
+        if (!excuseIf(!isNoticeable(key, victim), Excuse.UNNOTICEABLE, key)
+                && !excuseIf(timeline.now() <= acceptsUntilNanos, Excuse.ACCEPTED_MEANWHILE, key)) {
             timeline.record(key, () -> "  no copy is left");
-            (sharesLosses() ? destroyed : destroyedBeforeUpgrade).add(key);
+            boolean isBeforeUpgrade = excuseIf(!sharesLosses(), Excuse.BEFORE_UPGRADE, key);
+            (isBeforeUpgrade ? destroyedBeforeUpgrade : destroyed).add(key);
         }
     }
 
-    /**
-     * Nobody can miss an unknown key that an undamaged primary has never received, or that only
-     * replaced disks had.
-     */
     private boolean isNoticeable(Key key, Machine victim) {
-        if (victim.durableRecord(key).isLost()) {
+        if (isKnownToBeMissing(key)) {
             return true;
         }
         PartitionId partition = partitionOf(key);
@@ -82,7 +144,7 @@ final class PlainLosses {
                 node ->
                         node.equals(victim.id())
                                 || isHitSince(node, key, timeline.now())
-                                || awaitsComparison(node, victim.id(), partition);
+                                || cannotHaveCompared(node, victim.id(), key);
         return replicaSets(timeline.metadata(), key.bucket(), partition)
                 .anyMatch(nodes ->
                         nodes.contains(victim.id())
@@ -90,12 +152,54 @@ final class PlainLosses {
                                 && nodes.stream().anyMatch(isDamaged));
     }
 
-    private boolean awaitsComparison(NodeId node, NodeId peer, PartitionId partition) {
-        List<PendingRepair> repairs = cluster.machine(node).disks().pendingRepairs();
-        return repairs.contains(PendingRepair.withUnknownPeer(partition))
-                || repairs.contains(
-                        new PendingRepair(
-                                partition, peer, PendingRepair.Reason.POSSIBLE_DATA_LOSS));
+    /** Whether a node has a corrupt record of the key, or must remember that it had one. */
+    private boolean isKnownToBeMissing(Key key) {
+        return cluster.machines().stream().anyMatch(machine -> isCorruptOn(machine, key))
+                || corruptionsOf(key).entrySet().stream()
+                        .anyMatch(hit ->
+                                !cluster.machine(hit.getKey()).isRetired()
+                                        && isPrimarySince(hit.getKey(), key, hit.getValue()));
+    }
+
+    /** Whether the injected corruption is still on the disk. */
+    private static boolean isCorruptOn(Machine machine, Key key) {
+        return !machine.isRetired() && machine.durableRecord(key) instanceof RecordLookup.Corrupt;
+    }
+
+    /**
+     * Whether the node has lost records, and has not been refilled by the victim: either it has not
+     * run since, or it would then have a copy of the key.
+     */
+    private boolean cannotHaveCompared(NodeId node, NodeId victim, Key key) {
+        return gapsOf(node, key)
+                .anyMatch(gap ->
+                        !timeline.hasStartedSince(node, gap.nanos)
+                                || (isPrimarySince(node, key, gap.nanos)
+                                        && hasHeldSince(victim, key, gap)));
+    }
+
+    /** Whether the node had a value of the key from the start of the gap until just now. */
+    private boolean hasHeldSince(NodeId node, Key key, Gap gap) {
+        return gap.holders.getOrDefault(key, List.of()).contains(node)
+                && isPrimarySince(node, key, gap.nanos)
+                && Stream.concat(
+                                gapsOf(node, key).map(Gap::nanos),
+                                hits(key).filter(hit -> hit.node.equals(node)).map(Damage::nanos))
+                        .noneMatch(nanos -> nanos >= gap.nanos && nanos < timeline.now());
+    }
+
+    private Stream<Gap> gapsOf(NodeId node, Key key) {
+        return gaps.stream()
+                .filter(gap -> gap.node.equals(node) && gap.partition.equals(partitionOf(key)));
+    }
+
+    private boolean isPrimarySince(NodeId node, Key key, long nanos) {
+        return timeline.statesSince(nanos).stream()
+                .allMatch(state -> {
+                    int n = PlainDraw.inEffect(state, key.bucket()).n();
+                    return PlainTimeline.rings(state).stream()
+                            .allMatch(ring -> PlainTimeline.primaries(ring, key, n).contains(node));
+                });
     }
 
     boolean sharesLosses() {
@@ -110,38 +214,43 @@ final class PlainLosses {
         } else if (!destroyedBeforeUpgrade.isEmpty()) {
             namedBeforeUpgrade.clear();
             destroyedBeforeUpgrade.stream()
-                    .filter(key -> isNamed(key) && !isNamedOnlyForLowerN(key))
+                    .filter(key -> isNamed(key) && !mayBeNamedForLowerN(key))
                     .forEach(namedBeforeUpgrade::add);
         }
     }
 
     /** A report names a partition even if only buckets with a lower n have lost it. */
-    private boolean isNamedOnlyForLowerN(Key key) {
-        int lostN =
-                cluster.servingProcesses().stream()
-                        .flatMap(process ->
-                                cluster.machine(process.self()).disks().pendingRepairs().stream())
-                        .filter(row -> row.partition().equals(partitionOf(key)))
-                        .mapToInt(LossMarker::lostN)
-                        .max()
-                        .orElse(0);
-        return lostN > 0
-                && lostN < timeline.metadata().bucket(key.bucket()).lowestN()
-                && !reported().keys().contains(key.toString());
+    private boolean mayBeNamedForLowerN(Key key) {
+        int n = PlainDraw.inEffect(timeline.metadata(), key.bucket()).lowestN();
+        boolean hasLowerN =
+                timeline.statesSince(0).stream()
+                        .anyMatch(state -> state.replicaCounts().first() < n);
+        return excuseIf(
+                hasLowerN && !reported().keys().contains(key.toString()), Excuse.LOWER_N, key);
     }
 
+    /** A write has replaced or deleted the key. */
     void onReplaced(Key key) {
+        onCopyExists(key);
+        corruptedAtNanos.remove(key);
+        gaps.forEach(gap -> gap.holders.remove(key));
+    }
+
+    void onCopyExists(Key key) {
         Stream.of(destroyed, destroyedBeforeUpgrade, namedBeforeUpgrade)
                 .forEach(keys -> keys.remove(key));
     }
 
     void onAcceptance(long timeoutNanos) {
         Stream.of(destroyed, destroyedBeforeUpgrade, namedBeforeUpgrade).forEach(Set::clear);
+        corruptedAtNanos.clear();
+        cluster.partitioner().all().stream().filter(this::mayBeLost).forEach(acceptedRanges::add);
         acceptsUntilNanos = timeline.now() + timeoutNanos;
     }
 
     void onSafe(long askedAtNanos) {
         safeAtNanos = askedAtNanos;
+        corruptedAtNanos.clear();
     }
 
     boolean hasDamage() {
@@ -197,11 +306,13 @@ final class PlainLosses {
 
     /** Whether the key has a corrupt record that neither a read nor a scrub has found. */
     boolean hasLatentDamage(Key key) {
-        return hits(key)
-                .map(damage -> cluster.machine(damage.node))
-                .anyMatch(machine ->
-                        !machine.isRetired()
-                                && machine.durableRecord(key) instanceof RecordLookup.Corrupt);
+        return hits(key).anyMatch(damage -> isCorruptOn(cluster.machine(damage.node), key));
+    }
+
+    /** A node cannot know that no bucket with the default properties had keys in the partition. */
+    boolean mayBeLost(PartitionId partition) {
+        return Stream.of(PlainDraw.BUCKET, PlainDraw.BYSTANDER, "unconfigured")
+                .anyMatch(bucket -> mayBeLost(bucket, partition));
     }
 
     /**
@@ -209,8 +320,15 @@ final class PlainLosses {
      * because it may precede the comparison of the replicas.
      */
     boolean mayBeLost(String bucket, PartitionId partition) {
-        return Stream.concat(rangeDamages(partition), revivedDamages(partition))
-                .flatMap(damage ->
+        return hitsAllReplicas(rangeDamages(partition), bucket, partition)
+                || excuseIf(
+                        hitsAllReplicas(revivedDamages(partition), bucket, partition),
+                        Excuse.REVIVED_DAMAGE,
+                        partition);
+    }
+
+    private boolean hitsAllReplicas(Stream<Damage> causes, String bucket, PartitionId partition) {
+        return causes.flatMap(damage ->
                         Stream.concat(
                                 damage.states.stream(),
                                 timeline.statesSince(damage.nanos).stream()))
@@ -253,21 +371,19 @@ final class PlainLosses {
                 .reduce(Losses.NONE, Losses::plus);
     }
 
-    /** A node that was down or is rolled back reports a range until it learns of the acceptance. */
-    List<PartitionId> reportedUnacceptedRanges() {
-        return cluster.servingProcesses().stream()
-                .map(SimulatedProcess::node)
-                .filter(node -> !mayHaveMissedAcceptance(node.metadata()))
-                .flatMap(node -> node.repair().scrubStatus().lost().partitions().stream())
-                .distinct()
-                .map(PartitionId::of)
-                .toList();
-    }
-
-    private boolean mayHaveMissedAcceptance(ClusterMetadata known) {
-        return acceptsUntilNanos > 0
-                && known.membership().epoch().value()
-                        < timeline.metadata().losses().epochs().last();
+    /** Whether the node may still report a range whose loss the operator has accepted. */
+    boolean mayHaveMissedAcceptance(NodeId node, PartitionId partition) {
+        boolean mustHaveCaughtUp =
+                timeline.isCalm(node, timeline.now())
+                        && cluster.servingProcesses().stream()
+                                .map(SimulatedProcess::self)
+                                .anyMatch(peer ->
+                                        !peer.equals(node)
+                                                && timeline.isCalm(peer, timeline.now()));
+        return excuseIf(
+                acceptedRanges.contains(partition) && !mustHaveCaughtUp,
+                Excuse.MISSED_ACCEPTANCE,
+                partition);
     }
 
     boolean isReported(Key key) {

@@ -36,7 +36,6 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -152,6 +151,8 @@ final class PlainOracle {
                 // down.
                 if (isPartial
                         && !losses.areDamagedReplicasBack(intent.key(), request.startNanos())) {
+                    losses.excuseIf(
+                            losses.mustBeReported(intent.key()), Excuse.NEW_MAP, intent.key());
                     losses.onReplaced(intent.key());
                 }
             }
@@ -288,7 +289,8 @@ final class PlainOracle {
     }
 
     private void checkNotDestroyed(Key key, Predicate<PlainWrite> overlaps) {
-        if (losses.mustBeReported(key) && !mayHaveDelayedDelete(key)) {
+        if (losses.mustBeReported(key)
+                && !losses.excuseIf(mayHaveDelayedDelete(key), Excuse.DELAYED_MESSAGE, key)) {
             Predicate<PlainWrite> seen = overlaps.and(PlainWrite::isBindingUnlessDestroyed);
             require(
                     Check.NO_SILENT_LOSS,
@@ -339,7 +341,9 @@ final class PlainOracle {
                         : writes(key).stream()
                                 .anyMatch(write -> losses.wasHitDuringDelivery(key, write));
         Predicate<PlainWrite> seen =
-                mayBeOlderCopy ? PlainWrite::isBinding : PlainWrite::isBindingUnlessDestroyed;
+                losses.excuseIf(mayBeOlderCopy, Excuse.DELAYED_MESSAGE, key)
+                        ? PlainWrite::isBinding
+                        : PlainWrite::isBindingUnlessDestroyed;
         require(
                 Check.NO_SILENT_LOSS,
                 key,
@@ -406,14 +410,19 @@ final class PlainOracle {
                 requireTrueLoss(mayBeLost(key), key, "is reported as lost");
             }
         }
-        for (PartitionId partition : losses.reportedUnacceptedRanges()) {
-            // A node cannot know that no bucket with the default properties had keys there.
-            requireTrueLoss(
-                    Stream.of(PlainDraw.BUCKET, PlainDraw.BYSTANDER, "unconfigured")
-                            .anyMatch(bucket -> losses.mayBeLost(bucket, partition)),
-                    null,
-                    "partition %s on %s is reported as lost"
-                            .formatted(partition, cluster.ring().replicas(partition).nodes()));
+        for (SimulatedProcess process : cluster.servingProcesses()) {
+            for (int number : process.node().repair().scrubStatus().lost().partitions()) {
+                PartitionId partition = PartitionId.of(number);
+                requireTrueLoss(
+                        losses.mayBeLost(partition)
+                                || losses.mayHaveMissedAcceptance(process.self(), partition),
+                        null,
+                        "%s reports partition %s on %s as lost"
+                                .formatted(
+                                        process.self(),
+                                        partition,
+                                        cluster.ring().replicas(partition).nodes()));
+            }
         }
     }
 
@@ -472,7 +481,7 @@ final class PlainOracle {
         losses.onSafe(askedAtNanos);
         long nowMillis = timeline.wallMillis();
         keys.forEach((key, model) -> {
-            if (losses.hasLatentDamage(key)) {
+            if (losses.excuseIf(losses.hasLatentDamage(key), Excuse.LATENT_DAMAGE, key)) {
                 return;
             }
             BucketProperties bucket = timeline.bucketOf(key);

@@ -8,6 +8,7 @@ import coterie.simulator.cluster.PlainClient.Fault;
 import coterie.simulator.cluster.PlainOracle.Check;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +38,7 @@ class PlainSimulationTest {
     private static void run(Seeds seeds) {
         List<Long> failed = new ArrayList<>();
         Map<Check, Integer> counts = new EnumMap<>(Check.class);
+        Map<Excuse, IntSummaryStatistics> excuses = new EnumMap<>(Excuse.class);
         for (long seed : seeds) {
             if (!isSelected(seed)) {
                 continue;
@@ -52,14 +54,28 @@ class PlainSimulationTest {
             }
             workload.checkCounts()
                     .forEach((check, count) -> counts.merge(check, count, Integer::sum));
+            for (Excuse excuse : Excuse.values()) {
+                if (workload.count(excuse) > 0) {
+                    excuses.computeIfAbsent(excuse, _ -> new IntSummaryStatistics())
+                            .accept(workload.count(excuse));
+                }
+            }
         }
         if (!seeds.isStandard()) {
             System.out.println("checks without an exception: " + counts);
+            excuses.forEach((excuse, uses) ->
+                    System.out.printf(
+                            "%s excused %s keys or ranges in %s seeds%n",
+                            excuse, uses.getSum(), uses.getCount()));
         }
         assertThat(failed)
                 .as(() -> "failed seeds; replay with " + REPLAY + failed.getFirst())
                 .isEmpty();
         if (seeds.isStandard()) {
+            excuses.forEach((excuse, uses) ->
+                    assertThat(uses.getCount())
+                            .as("seeds that needed the excuse %s", excuse)
+                            .isLessThanOrEqualTo(excuse.maxSeedsOf(seeds.count())));
             for (Check check : Check.values()) {
                 if (check.isRare() && seeds.equals(FIRST_SEEDS)) {
                     continue;

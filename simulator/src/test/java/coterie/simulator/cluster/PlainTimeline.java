@@ -42,6 +42,7 @@ final class PlainTimeline {
     private final List<State> states = new ArrayList<>();
     private final List<Line> lines = new ArrayList<>();
     private final Map<NodeId, Long> disturbedUntilNanos = new TreeMap<>();
+    private final Map<NodeId, Long> startedAtNanos = new TreeMap<>();
     private final Map<Key, Long> tombstoneMergeNanos = new TreeMap<>();
     private int eventCount;
 
@@ -94,6 +95,9 @@ final class PlainTimeline {
         switch (event) {
             case "start", "stop", "crash", "retire" -> {
                 record(event + " " + details);
+                if (event.equals("start")) {
+                    startedAtNanos.put(new NodeId(details), now());
+                }
                 if (now() > 0) {
                     disturb(new NodeId(details), 0);
                 }
@@ -162,6 +166,10 @@ final class PlainTimeline {
 
     boolean isDisturbedSince(NodeId node, long nanos) {
         return disturbedUntilNanos.getOrDefault(node, Long.MIN_VALUE) >= nanos;
+    }
+
+    boolean hasStartedSince(NodeId node, long nanos) {
+        return startedAtNanos.getOrDefault(node, Long.MIN_VALUE) >= nanos;
     }
 
     void after(long millis, Runnable task) {

@@ -263,6 +263,10 @@ final class PlainWorkload {
         return oracle.checkCounts();
     }
 
+    int count(Excuse excuse) {
+        return oracle.losses.count(excuse);
+    }
+
     /** The draw, the faults and actions, and the requests and copies of the violated key. */
     String describe() {
         List<String> lines = new ArrayList<>(timeline.history(violatedKey));
