@@ -43,8 +43,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -59,6 +61,13 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
 
     /** The health of every member. */
     public volatile Health health = Health.HEALTHY;
+
+    /** Replaces {@link #health} for single members. */
+    public final Map<NodeId, Health> healthByMember = new ConcurrentHashMap<>();
+
+    public volatile List<NodeId> unreachableMembers = List.of(new NodeId("n3"));
+    public volatile List<NodeId> voters = List.of(N1, new NodeId("n2"), new NodeId("n3"));
+    public volatile boolean areHintsEnabled = true;
 
     /** The members that run the previous release. */
     public volatile List<NodeId> previousReleaseMembers = List.of();
@@ -329,8 +338,12 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
 
     @Override
     public MetadataLogView metadataLog() {
-        return new MetadataLogView(
-                new NodeId("n2"), List.of(N1, new NodeId("n2"), new NodeId("n3")));
+        return new MetadataLogView(new NodeId("n2"), voters);
+    }
+
+    @Override
+    public boolean areHintsEnabled() {
+        return areHintsEnabled;
     }
 
     @Override
@@ -355,12 +368,12 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
 
     @Override
     public Health healthOf(NodeId member) {
-        return health;
+        return healthByMember.getOrDefault(member, health);
     }
 
     @Override
     public boolean isReachable(NodeId member) {
-        return !member.value().equals("n3");
+        return !unreachableMembers.contains(member);
     }
 
     private static final class SequentialDotSource implements DotSource {

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 /** In-memory strong keys. Like a shard, they respond from another thread. */
 public final class FakeStrongKeys implements StrongKeys {
 
+    public volatile StrongStatus status = StrongStatus.NONE;
+
     private final TreeMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private long writes;
     public final List<StrongRequest> requests = new ArrayList<>();
@@ -141,7 +143,7 @@ public final class FakeStrongKeys implements StrongKeys {
 
     @Override
     public StrongStatus strongStatus() {
-        return StrongStatus.NONE;
+        return status;
     }
 
     @Override

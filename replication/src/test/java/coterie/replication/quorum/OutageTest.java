@@ -2,11 +2,19 @@ package coterie.replication.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.LoneShard;
+import coterie.replication.Node;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumChange;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.shard.HintSettings;
+import coterie.replication.shard.RepairSettings;
+import coterie.replication.shard.ShardContext;
+import coterie.replication.shard.ShardDependencies;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -21,9 +29,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -190,6 +200,58 @@ class OutageTest {
                                 .without(ids(ring).subList(2, 3))
                                 .toRead(bucket(3, 1, Quorum.Kind.SLOPPY), PARTITION))
                 .isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
+    }
+
+    @Test
+    void nodeThatIsLeavingTakesNoHints() {
+        Ring ring = ring(4, 1);
+        List<NodeId> order = ring.preferenceList(PARTITION, 4).primaries();
+        ClusterMetadata steady = ClusterMetadata.initial(ring);
+        ClusterMetadata leaving =
+                steady.apply(new Command.Begin(new RingChange.Leave(order.getLast(), false), null))
+                        .state();
+        BucketProperties single = bucket(1, 1, Quorum.Kind.SLOPPY);
+        Function<ClusterMetadata, Outage> outage =
+                metadata -> new Outage(metadata, ids(ring), true).without(order.subList(0, 3));
+
+        assertThat(outage.apply(steady).toWrite(single, PARTITION)).isNull();
+        assertThat(outage.apply(leaving).toWrite(single, PARTITION))
+                .isEqualTo(Outage.Obstacle.TOO_FEW_NODES);
+    }
+
+    /** Before that version, the change would never end. */
+    @ParameterizedTest
+    @CsvSource({"V0_6,", "V0_7, TOO_FEW_PRIMARIES"})
+    void duringAChangeOfNAStrictWriteAlsoNeedsTheEarlierReplicas(
+            ClusterVersion version, Outage.@Nullable Obstacle obstacle) {
+        Ring ring = ring(3, 1);
+        BucketProperties raised = bucket(3, 2, Quorum.Kind.STRICT);
+        QuorumChange change = QuorumChange.between(bucket(1, 1, Quorum.Kind.STRICT), raised);
+        Outage outage =
+                new Outage(ClusterMetadata.initial(ring).upgradedTo(version), ids(ring), true)
+                        .without(ring.preferenceList(PARTITION, 1).primaries());
+
+        assertThat(outage.toWrite(raised, PARTITION)).isNull();
+        assertThat(outage.toWrite(raised.withQuorumChange(change), PARTITION)).isEqualTo(obstacle);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void nodeTellsTheForecastWhetherItStoresHints(boolean isEnabled) {
+        LoneShard shard = new LoneShard(3);
+        ShardContext context =
+                shard.contextWith(new HintSettings(isEnabled, 1_000), RepairSettings.DEFAULT);
+        ShardDependencies dependencies =
+                new ShardDependencies(Runnable::run, context.environment(), shard.engine, _ -> {});
+
+        Node node =
+                new Node(
+                        context.self(),
+                        context.rings().metadata(),
+                        context.settings(),
+                        List.of(dependencies));
+
+        assertThat(node.areHintsEnabled()).isEqualTo(isEnabled);
     }
 
     @Test
