@@ -88,6 +88,44 @@ class AccessTest {
     }
 
     @Test
+    void backupRoleOpensOnlyTheBackupRoutesAndBucketAdminOnlyItsBucket() {
+        String admin = createToken("root", "admin");
+        String backup = createToken("nightly", "backup", admin);
+        String owner = createToken("owner", "admin:x", admin);
+        String stranger = createToken("stranger", "read:y", admin);
+        for (Route route : api.routes()) {
+            for (HttpMethod method : RouterBuilder.methodsOf(route)) {
+                String path = route.getName().replaceAll("\\{\\w+}", "x");
+                Predicate<String> isAllowed =
+                        token -> api.request(method.name(), path, token).status() != 403;
+                boolean isOpen = isAllowed.test(stranger);
+
+                assertThat(List.of(isAllowed.test(backup), isAllowed.test(owner)))
+                        .as("%s %s", method, path)
+                        .containsExactly(
+                                isOpen || path.startsWith("/v1/node/backup"),
+                                isOpen || route.getName().matches(".*\\{(bucket|name)}.*"));
+            }
+        }
+    }
+
+    @Test
+    void restoredTokensMustMakeTheCallerAnAdmin() {
+        String body = "{\"tokens\":[{\"name\":\"anonymous\",\"hash\":\"\",\"roles\":[\"%s\"]}]}";
+
+        for (String role : List.of("write", "admin:x")) {
+            assertProblem(
+                    api.send("POST", "/v1/tokens", body.formatted(role)),
+                    409,
+                    "conflict",
+                    "lock you out");
+        }
+        api.send("POST", "/v1/tokens", body.formatted("admin"));
+
+        assertThat(api.store.metadata().credentials()).containsOnlyKeys("anonymous");
+    }
+
+    @Test
     void otherBucketIsNotAccessibleThroughPathBodyOrFencingToken() {
         String admin = createToken("root", "admin");
         String shop = createToken("shop", "write:carts-*", admin);
