@@ -122,6 +122,47 @@
                                 </configuration>
                             </execution>
                             <execution>
+                                <id>strong-sweep</id>
+                                <phase>process-test-classes</phase>
+                                <goals>
+                                    <goal>mutationCoverage</goal>
+                                </goals>
+                                <configuration>
+                                    <targetClasses>*.strong.Sweep,*.WaitingTombstones</targetClasses>
+                                    <!-- The tests of its comparisons are too slow to run for each mutant. -->
+                                    <excludedMethods>*compare*,*Compare*,*maintain*</excludedMethods>
+                                    <targetTests>*.SweepTest,*.StrongRepairTest,*.ReclaimRateTest</targetTests>
+                                    <mutationThreshold>56</mutationThreshold>
+                                    <reportsDirectory>target/mutations/strong-sweep</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>expiry</id>
+                                <phase>process-test-classes</phase>
+                                <goals>
+                                    <goal>mutationCoverage</goal>
+                                </goals>
+                                <configuration>
+                                    <targetClasses>*.ExpiryLoop,*.RegisterExpiry</targetClasses>
+                                    <targetTests>*.ExpiryLoopTest,*.RegisterExpiryTest,*.ReclaimRateTest</targetTests>
+                                    <mutationThreshold>70</mutationThreshold>
+                                    <reportsDirectory>target/mutations/expiry</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>folding</id>
+                                <phase>process-test-classes</phase>
+                                <goals>
+                                    <goal>mutationCoverage</goal>
+                                </goals>
+                                <configuration>
+                                    <targetClasses>*.CounterCompactor,*.CounterCompactor$*</targetClasses>
+                                    <targetTests>*.CounterCompactorTest</targetTests>
+                                    <mutationThreshold>82</mutationThreshold>
+                                    <reportsDirectory>target/mutations/folding</reportsDirectory>
+                                </configuration>
+                            </execution>
+                            <execution>
                                 <id>losses</id>
                                 <phase>process-test-classes</phase>
                                 <goals>

@@ -16,8 +16,10 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
@@ -194,5 +196,20 @@ class ReadCheckTest {
                 .isEqualTo(ReadCheckCount.MAX_SETTINGS + 5);
         minutes.incrementAndGet();
         assertThat(log.counts()).isEmpty();
+    }
+
+    @Test
+    void replicasThatMayLackWritesDoNotShowThatAReadIsFresh() {
+        write("v");
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest<?>));
+        for (String node : List.of("n1", "n2")) {
+            cluster.engine(node)
+                    .updatePendingRepairs(new PendingRepairChange.RecordRollback(), () -> {});
+        }
+        cluster.advanceMillis(50);
+
+        var _ = read(get(1, Quorum.Kind.SLOPPY));
+
+        assertThat(counts().getFirst().unknown()).isOne();
     }
 }

@@ -63,4 +63,15 @@ class KeyRepairTest {
         assertRepairEnds(KeyRepair.Outcome.FAILED);
         assertThat(fixture.count(Event.REPLICAS_DIVERGED)).isOne();
     }
+
+    @Test
+    void keyThatOnlyADamagedPeerHadIsNotTakenForAbsent() {
+        fixture.rewriteMessagesFromN2(message ->
+                message instanceof PeerReply.ReadReply read
+                        ? new PeerReply.ReadReply(
+                                read.id(), read.epoch(), read.record(), false, false, false, true)
+                        : message);
+
+        assertRepairEnds(KeyRepair.Outcome.FAILED);
+    }
 }

@@ -7,6 +7,8 @@ import coterie.replication.api.Quorum;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.replication.transport.message.RollbackMessage;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -305,5 +307,22 @@ class MovingLossesTest extends LossScenario {
 
         assertThat(requestAcceptance()).isEqualTo(LossAcceptance.Result.RANGES_REMAIN);
         assertThat(getSloppy(3)).isEqualTo("lost");
+    }
+
+    /** The directory may yet be rejected, and its damage is then not the member's. */
+    @Test
+    void damageIsReportedOnlyAfterTheCheckOfTheDirectory() {
+        cluster.stop(owner);
+        emptyShard(owner);
+        cluster.setMessageFilter((_, message) ->
+                !(message instanceof RollbackMessage || message instanceof RepairRequest<?>));
+        cluster.start(owner);
+        cluster.advanceMillis(500);
+        assertThat(cluster.metadata().losses().damaged()).isEmpty();
+
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest<?>));
+        cluster.advanceMillis(15_000);
+        assertThat(cluster.metadata().losses().damaged())
+                .containsOnlyKeys(ScriptedCluster.id(owner));
     }
 }

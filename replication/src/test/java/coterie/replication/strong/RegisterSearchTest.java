@@ -324,4 +324,50 @@ class RegisterSearchTest {
         cluster.advanceMillis(60_000);
         assertAllHaveTheSameVersions(101);
     }
+
+    private List<String> membersThatLagBehind(String node) {
+        List<Lag> lags = new ArrayList<>();
+        cluster.node(node).repair().reportLag(report -> lags.addAll(report.lags()));
+        cluster.advanceMillis(1);
+        return lags.stream().filter(lag -> lag.kind() == Lag.Kind.STRONG).map(Lag::member).toList();
+    }
+
+    @Test
+    void peerWhoseDigestsDoNotArriveIsNotConfirmed() {
+        load(0, 100);
+        cluster.setMessageFilter((_, message) -> !(message instanceof RegisterRequest.TreeNode));
+        vote(100, 1, RangeCluster.state(1, "added"), List.of("n1", "n2"));
+
+        restartAll();
+        cluster.advanceMillis(60_000);
+        assertThat(states("n3")).hasSize(100);
+        assertThat(membersThatLagBehind("n1")).contains("n3");
+
+        cluster.setMessageFilter((_, _) -> true);
+        cluster.advanceMillis(120_000);
+        assertAllHaveTheSameVersions(101);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2_999})
+    void missedVoteAtEitherEndOfACollectionIsFound(int number) {
+        bucket = "~items@";
+        load(0, 3_000);
+        vote(number, 2, RangeCluster.state(2, "new"), List.of("n1", "n2"));
+
+        restartAll();
+
+        assertAllHaveTheSameVersions(3_000);
+    }
+
+    @Test
+    void abandonedIntentIsFoundWithoutARestart() {
+        load(0, 10);
+        vote(3, 2, withIntent(RangeCluster.state(1, "v")), NODES);
+
+        cluster.advanceMillis(TransactionCleanup.ABANDONED_AFTER_MILLIS + 1_000);
+        sweep(cluster, NODES);
+
+        NODES.forEach(node -> assertThat(states(node)).noneMatch(state -> state.intent() != null));
+    }
 }

@@ -1,0 +1,42 @@
+package coterie.replication.quorum.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.LoneShard;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.PendingRepair;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class UnverifiedReplicaTest {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void listingSaysThatARefillingReplicaMayLackKeys(boolean isRefilling) {
+        LoneShard n1 = new LoneShard(3);
+        Key key = n1.keyAt(0);
+        PartitionId partition = n1.partitionOf(key);
+        if (isRefilling) {
+            n1.mark(
+                    new PendingRepair(
+                            partition,
+                            n1.replicas(key).get(1),
+                            PendingRepair.Reason.POSSIBLE_DATA_LOSS));
+        }
+
+        PeerReply reply =
+                n1.serve(
+                        new PeerRequest.ListKeys(
+                                1,
+                                n1.context.epoch(),
+                                partition,
+                                key.bucket(),
+                                new byte[0],
+                                null,
+                                9));
+
+        assertThat(((PeerReply.Keys) reply).complete()).isNotEqualTo(isRefilling);
+    }
+}
