@@ -13,6 +13,7 @@ import coterie.replication.rollback.PurgeWatermark;
 import coterie.replication.strong.StrongPlacement;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
+import coterie.ring.Membership;
 import coterie.ring.Ring;
 import coterie.ring.Target;
 import coterie.storage.lmdb.DirectorySnapshot;
@@ -99,11 +100,21 @@ record NodeBackups(
             manifest = newManifest();
             if (!snapshot.pause(MAX_PAUSE)) {
                 throw new IOException(
-                        "a shard did not finish its writes within "
-                                + MAX_PAUSE.toMillis()
-                                + " ms; its disk is busy, full or has failed");
+                        "%s. To back up the other members, stop %s and use --allow-missing"
+                                .formatted(whyPauseFailed(), cluster.self()));
             }
             metadataService.readSnapshot(metadataLog::complete);
+        }
+
+        private String whyPauseFailed() {
+            try {
+                snapshot.requireRunningShards();
+            } catch (IOException e) {
+                return String.valueOf(e.getMessage());
+            }
+            return "a shard did not finish its writes within "
+                    + MAX_PAUSE.toMillis()
+                    + " ms; its disk is busy, full or has failed";
         }
 
         @Override
@@ -122,10 +133,20 @@ record NodeBackups(
         }
 
         private void requireSameRing() throws IOException {
+            Membership membership = cluster.metadata().membership();
+            if (membership.pendingChange() == null
+                    && membership.pendingDrops().containsKey(cluster.self())) {
+                throw new IOException(
+                        cluster.self()
+                                + " has yet to drop the replicas that it lost in the last ring change,"
+                                + " which needs their new owners; try again later, and start or remove"
+                                + " any member that is down. Until then, use 'coterie export-all'");
+            }
             if (ring.isEmpty() || !ring.equals(ringFingerprint(cluster.metadata()))) {
                 throw new IOException(
                         "the ring is changing, so the backups of its members would be inconsistent;"
-                                + " try again after the change");
+                                + " try again after the change. If a member is down, start it"
+                                + " or use 'coterie cancel'. Until then, use 'coterie export-all'");
             }
         }
 

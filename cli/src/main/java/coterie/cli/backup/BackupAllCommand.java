@@ -269,7 +269,9 @@ public final class BackupAllCommand implements Subcommand {
         for (int attempt = 1; ; attempt++) {
             ClusterDocument cluster = api.status();
             if (cluster.change() != null) {
-                throw failure("the ring is changing; try again after the change");
+                throw failure(
+                        "the ring is changing; try again after the change. If a member is down,"
+                                + " start it or use 'coterie cancel'. Until then, use 'coterie export-all'");
             }
             BackupParticipants participants =
                     BackupParticipants.find(cluster, client.memberClients(api), allowsMissing);

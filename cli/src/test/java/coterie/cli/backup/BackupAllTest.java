@@ -107,6 +107,51 @@ class BackupAllTest {
     }
 
     @Test
+    void aMemberWithAStoppedShardIsNamedWithTheWayOut() throws Exception {
+        start(3, 1);
+        cluster.stop(2);
+        // With a file in its place, the shard cannot be opened again.
+        Files.move(data.resolve("n3/shard-0"), data.resolve("lost"));
+        Files.createFile(data.resolve("n3/shard-0"));
+        cluster.start(2);
+        PartitionableCluster.await(
+                "n3 is ready", () -> cluster.api(2).get("/health/ready").status() == 200);
+
+        assertThat(backUp(0, "--allow-missing").err())
+                .contains("backup-failed", "a shard has stopped", "stop n3", "--allow-missing");
+
+        cluster.kill(2);
+        backUp(0, "--allow-missing").assertSuccess();
+    }
+
+    @Test
+    void aRingChangeOrItsDropsAreNamedWithTheWaysOut() throws Exception {
+        start(5, 1);
+        cluster.kill(4);
+        cluster.run(0, "leave", "n1").assertSuccess();
+        // Some of these reach n1's successors, which must hand them to n5 before they drop them.
+        for (int key = 0; key < 40; key++) {
+            cluster.run(0, "put", "orders", "k" + key, "v").assertSuccess();
+        }
+
+        assertThat(backUp(0, "--allow-missing").err())
+                .contains("the ring is changing", "coterie cancel", "export-all");
+        cluster.run(0, "export-all", data.resolve("during"), "--allow-missing").assertSuccess();
+
+        cluster.run(0, "cancel", "--wait").assertSuccess();
+
+        assertThat(backUp(0, "--allow-missing").err())
+                .contains("has yet to drop", "start or remove", "export-all")
+                .doesNotContain("the ring is changing");
+        cluster.run(0, "export-all", data.resolve("after"), "--allow-missing").assertSuccess();
+
+        cluster.start(4);
+        PartitionableCluster.await(
+                "the replicas are dropped", () -> cluster.api(0).status().dropping().isEmpty());
+        backUp(0, "--allow-missing").assertSuccess();
+    }
+
+    @Test
     void anIsolatedRegionSavesItsOwnData() throws Exception {
         start(3, 2);
         cluster.run(0, "put", "--strong", "orders", "bob", "milk").assertSuccess();

@@ -100,6 +100,13 @@ public final class DirectorySnapshot implements AutoCloseable {
         }
     }
 
+    /** Fails with the cause if a shard has stopped. */
+    public void requireRunningShards() throws IOException {
+        for (LmdbShard shard : shards) {
+            shard.requireIntact();
+        }
+    }
+
     /** Returns whether all shards were still paused. */
     public boolean resume() {
         boolean wereAllPaused = !pauses.isEmpty();
