@@ -14,6 +14,10 @@ import java.util.List;
  */
 interface BackupStore extends AutoCloseable {
 
+    /** Ends the message of {@link #prepareForBackup} about a location with a complete backup. */
+    String ALREADY_USED =
+            "already contains a backup; choose another location, where --keep-last can keep a series";
+
     /**
      * Returns the store for a command's argument, without reading or writing anything.
      *

@@ -40,7 +40,7 @@ record DirectoryStore(Path directory) implements BackupStore {
     public void prepareForBackup() throws IOException {
         Path manifest = directory.resolve(BackupManifest.NAME);
         if (Files.exists(manifest, NOFOLLOW_LINKS)) {
-            throw new IOException(directory + " already contains a backup");
+            throw new IOException(directory + " " + ALREADY_USED);
         }
         try {
             createDirectories(directory);

@@ -127,7 +127,7 @@ final class S3Store implements BackupStore {
         String probe = ".write-check-" + UUID.randomUUID();
         try {
             if (uploadIdOf(BackupManifest.NAME).isPresent()) {
-                throw new IOException("it already contains a backup");
+                throw new IOException("it " + ALREADY_USED);
             }
             upload(probe, RequestBody.empty());
             try (S3Download stored = download(probe)) {

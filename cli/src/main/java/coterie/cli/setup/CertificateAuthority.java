@@ -61,10 +61,14 @@ final class CertificateAuthority {
 
     /** The name is unique, so that a client can trust several clusters. */
     static CertificateAuthority create() throws IOException {
+        return create(CA_DAYS);
+    }
+
+    static CertificateAuthority create(int days) throws IOException {
         return new CertificateAuthority(
                 generate(
                         null,
-                        "-dname CN=coterie-%s -validity %s".formatted(UUID.randomUUID(), CA_DAYS)
+                        "-dname CN=coterie-%s -validity %s".formatted(UUID.randomUUID(), days)
                                 + " -ext bc:c=ca:true,pathlen:0 -ext ku:c=keyCertSign,cRLSign"));
     }
 
@@ -98,7 +102,10 @@ final class CertificateAuthority {
         Instant end = ca.certificate().getNotAfter().toInstant();
         long days = Math.min(NODE_DAYS, Duration.between(Instant.now(), end).toDays());
         if (days <= 1) {
-            throw new IOException("the CA is valid only until " + end);
+            throw new IOException(
+                    "the CA is valid only until "
+                            + end
+                            + "; to change the CA, see docs/security.md#tls");
         }
         String options =
                 "-signer ca -dname CN=%s -validity %s -ext san=%s"

@@ -80,7 +80,11 @@ final class TableExportFiles {
                     manifest.resolveSibling("data")
                             .resolve(key.substring(key.lastIndexOf('/') + 1));
             if (!Files.isRegularFile(file)) {
-                throw new IOException(MANIFEST + " lists " + file + ", which is missing");
+                throw new IOException(
+                        MANIFEST
+                                + " lists "
+                                + file
+                                + ", which is missing; download it, or name the data files to import the rest");
             }
             files.add(itemFile(file, itemCount(entry)));
         }

@@ -151,7 +151,7 @@ abstract class BackupStoreContract {
 
         assertThatIOException()
                 .isThrownBy(store::prepareForBackup)
-                .withMessageContainingAll(location, "already contains a backup");
+                .withMessageContainingAll(location, "already contains a backup", "--keep-last");
     }
 
     @Test

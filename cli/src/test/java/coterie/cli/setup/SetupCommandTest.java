@@ -103,6 +103,18 @@ class SetupCommandTest {
         }
     }
 
+    @Test
+    @Tag("ci")
+    void anExpiringCaNamesTheWayOut() throws IOException {
+        setup("n1=a").assertSuccess();
+        Files.writeString(
+                dir.resolve("c/operator/ca.key"), CertificateAuthority.create(2).privatePem());
+        Files.delete(dir.resolve("c/a/node.pem"));
+
+        assertThat(setup("--renew").err())
+                .contains("the CA is valid only until", "to change the CA");
+    }
+
     private CliResult setup(String arguments) {
         return CliResult.run(("setup " + dir.resolve("c") + " " + arguments).split(" ", -1));
     }

@@ -99,7 +99,7 @@ class TableImportTest {
         assertThat(TestTables.countItems(api, "whole")).isEqualTo(260);
         Files.delete(first);
         assertThat(run("import", "--table", "whole", directory).err())
-                .contains("a.json.gz, which is missing");
+                .contains("a.json.gz, which is missing", "name the data files");
     }
 
     private static void assertFails(CliResult result, int status, String... messages) {
