@@ -56,6 +56,13 @@ END
             [ -n "$outdated" ] || break
             next=$(echo "$outdated" | tail -n 1)
             kubectl "$@" exec "${next%% *}" -c coterie -- sh -c "$warn_of_outage" || true
+        elif printf '%s\n' "$safety" | grep -qF 'Add members.'; then
+            pod=$(echo "$outdated" | tail -n 1)
+            way_out="No pod is outdated, so you can interrupt this script."
+            [ -z "$pod" ] ||
+                way_out="To restart the next pod anyway, which may fail requests: kubectl ${*:+$* }delete pod ${pod%% *}"
+            wait_reason="$wait_reason
+The cluster is too small to become safe. $way_out"
         fi
     fi
     if [ -n "$next" ]; then

@@ -290,10 +290,15 @@ class KubernetesTest {
      *     pod's state
      */
     private List<String> runUpdateScript(String configuration, String rounds) throws Exception {
+        return runUpdateScript(configuration, rounds, "Wait.");
+    }
+
+    private List<String> runUpdateScript(String configuration, String rounds, String advice)
+            throws Exception {
         Files.writeString(directory.resolve("rounds"), rounds);
         for (Verdict verdict : Verdict.values()) {
             List<Reason> reasons =
-                    List.of(new Reason(verdict, "Wait."), new Reason(Verdict.SAFE, "A note."));
+                    List.of(new Reason(verdict, advice), new Reason(Verdict.SAFE, "A note."));
             Files.write(
                     directory.resolve(verdict + ".json"),
                     Json.bytes(
@@ -378,6 +383,23 @@ class KubernetesTest {
                         "waiting: the cluster's health is at-risk. Wait.",
                         "all 3 pods are up to date");
         assertThat(directory.resolve("requests")).content().contains(request);
+    }
+
+    @Test
+    void anUpdateOfAClusterThatIsTooSmallToBeSafeNamesTheWayOut() throws Exception {
+        String rounds =
+                """
+                3,degraded,c-0 old True,c-1 old True,c-2 new True
+                3,degraded,c-0 new True,c-1 new True,c-2 new True
+                3,safe,c-0 new True,c-1 new True,c-2 new True
+                """;
+
+        assertThat(runUpdateScript("", rounds, "Add members."))
+                .filteredOn(line -> !line.startsWith("waiting: "))
+                .satisfiesExactly(
+                        line -> assertThat(line).endsWith("kubectl --context=x delete pod c-1"),
+                        line -> assertThat(line).contains("No pod is outdated"),
+                        line -> assertThat(line).isEqualTo("all 3 pods are up to date"));
     }
 
     @Test
