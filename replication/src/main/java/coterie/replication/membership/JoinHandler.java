@@ -236,7 +236,8 @@ public final class JoinHandler {
                                     + (registeredAddress == null
                                             ? "an unknown address"
                                             : registeredAddress.peer())
-                                    + ", and is running; choose another id");
+                                    + ", and is running; choose another id. If this node replaces it, stop the"
+                                    + " old process; if that has just stopped, try again");
         }
         Rejected addressConflict = checkAddressIsFree(request, metadata);
         Rejected conflict =

@@ -297,7 +297,11 @@ class JoinHandlerTest {
 
     @Test
     void invalidJoinIsRejectedWithReason() {
-        assertRejected(request(N2, 4, 1), Reason.ID_IN_USE, "n2 is already a member, at h:2");
+        assertRejected(
+                request(N2, 4, 1),
+                Reason.ID_IN_USE,
+                "n2 is already a member, at h:2",
+                "just stopped, try again");
         assertRejected(request(N4, 3, 1), Reason.ADDRESS_IN_USE, "n3 already has the address h:3");
         JoinRequest baseRequest = request(N4, 4, 1);
         assertRejected(
