@@ -173,14 +173,28 @@ record Bootstrap(
                         : storedLog.initialMembers().keySet();
         if (!listedMembers.equals(initialMembers)
                 && Collections.disjoint(currentAndFormerPeers, listedMembers)) {
-            ClusterId otherClusterId = ClusterId.of(listedMembers, partitioner.partitions());
-            return new Bootstrap(
-                    otherClusterId, storedLog, partitioner, false, isBootstrapping, false);
+            requireSameCluster(identity, clusterId, partitioner, members);
         }
         LOG.warn(
                 "--cluster is used only to locate members: {}",
                 describeDifference(listedMembers, members));
         return resumed;
+    }
+
+    private static void requireSameCluster(
+            NodeIdentity identity,
+            ClusterId clusterId,
+            Partitioner partitioner,
+            Set<NodeId> members)
+            throws StartException {
+        Set<NodeId> listedMembers = identity.initialMembers().keySet();
+        if (!ClusterId.of(listedMembers, partitioner.partitions()).equals(clusterId)) {
+            throw new StartException(
+                    ("data directory %s belongs to the cluster %s, whose members are %s, but --cluster"
+                                    + " names %s. Correct --data, or remove --cluster to resume with this directory")
+                            .formatted(
+                                    identity.dataDirectory(), clusterId, members, listedMembers));
+        }
     }
 
     /** {@link InitialMember} raises the directory's format ahead of the cluster's version. */
@@ -197,7 +211,7 @@ record Bootstrap(
     }
 
     private static boolean hasNeverRun(LockedDirectory directory) throws StartException {
-        return directory.hasMissingShards()
+        return !directory.missingShards().isEmpty()
                 && RunHistoryFile.read(directory.runHistoryFile()).localRuns().isEmpty();
     }
 
@@ -261,11 +275,15 @@ record Bootstrap(
                             + " coterie.agreement and give --join with the address of another"
                             + " member");
         }
-        if (!runHistory.localRuns().isEmpty() && directory.hasMissingShards()) {
+        List<String> missingShards = directory.missingShards();
+        if (!runHistory.localRuns().isEmpty() && !missingShards.isEmpty()) {
             throw inconsistentDirectory(
                     identity,
-                    "the node has run before, but shards are missing. Restore a copy of the whole"
-                            + " directory, or start with an empty one. To continue with the remaining"
+                    "the node has run before, but shards are missing: "
+                            + String.join(", ", missingShards)
+                            + ". Check that their disks are mounted. Keep this directory, which is the only"
+                            + " copy of the other shards, even if you restore a backup."
+                            + " To continue with the remaining"
                             + " data, delete its file coterie.lives, after which the lost keys read as"
                             + " absent");
         }

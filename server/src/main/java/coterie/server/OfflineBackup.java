@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * Makes the data directory of a stopped node readable for {@link BackupReader}, without changing
@@ -29,19 +30,19 @@ public final class OfflineBackup {
     /**
      * Writes a backup that names no ring, so that it cannot be restored into a running cluster.
      *
+     * @param allowsOutdated whether to read data files that may hold deleted keys
      * @return a description of each shard that may lack keys
      */
-    public static List<String> write(Path directory, Path file) throws IOException {
-        if (Files.notExists(directory.resolve("coterie.folder"))) {
-            throw new IOException(directory + " is not a data directory");
-        }
-        try (LockedDirectory original = LockedDirectory.acquire(directory);
-                DirectoryCopy copy = new DirectoryCopy(Path.of(file + ".shards"))) {
+    public static List<String> write(
+            Path directory, Path file, boolean allowsOutdated, Consumer<String> warnings)
+            throws IOException {
+        try (LockedDirectory original = LockedDirectory.acquireToCopy(directory, warnings);
+                DirectoryCopy copy = new DirectoryCopy(Path.of(file + ".shards"), allowsOutdated)) {
             NodeId node = Objects.requireNonNull(original.node());
             ClusterMetadata metadata = readMetadata(node, original.metadataLogFile());
             DataDirectory shards =
                     copy.open(
-                            directory,
+                            original,
                             metadata.membership().ring().partitioner(),
                             StrongShard::expiryOfRegister);
             try (DirectorySnapshot snapshot = shards.prepareSnapshot();
@@ -63,8 +64,18 @@ public final class OfflineBackup {
                                 /* purgeTimeMillis= */ 0);
                 BackupFile.write(manifest, BootstrapSnapshot.snapshot(metadata, 1), snapshot, out);
             }
+            copy.outdatedFiles()
+                    .forEach(name -> warnings.accept(describeOutdated(name, allowsOutdated)));
             return copy.incompleteShards();
         }
+    }
+
+    private static String describeOutdated(String file, boolean isExported) {
+        return file
+                + " is outdated or cannot be dated, so "
+                + (isExported
+                        ? "the export may contain old values, and keys that were deleted"
+                        : "its rows are left out; --allow-outdated exports them, including keys that were deleted");
     }
 
     private static ClusterMetadata readMetadata(NodeId node, DurableFile file) throws IOException {
@@ -75,7 +86,10 @@ public final class OfflineBackup {
                             ? null
                             : StoredLogSummary.of(node, log.state(), new SecureRandom()).state();
             if (metadata == null) {
-                throw new IOException(file.path() + " is missing or corrupt");
+                throw new IOException(
+                        file.path()
+                                + " is missing or corrupt; copy the directory, put this file of another member"
+                                + " into the copy, and export that");
             }
             return metadata;
         } catch (StartException e) {

@@ -179,8 +179,8 @@ final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
                                     .formatted(node.self(), unknownNode)
                             + " is at epoch "
                             + epoch
-                            + ". Start with an empty data directory, and --join with the peer"
-                            + " address of "
+                            + ". Check that its disk is mounted. Only if the disk is lost, start with an"
+                            + " empty data directory, and --join with the peer address of "
                             + unknownNode);
         }
     }

@@ -68,6 +68,13 @@ public final class ExportAllCommand implements Subcommand {
                     "continue without the members or regions that are unreachable or have no backup")
     private boolean allowsMissing;
 
+    @Option(
+            names = "--allow-outdated",
+            description =
+                    "with --from-data, also read data files that are older than the rest of their"
+                            + " shard; keys that were deleted may come back")
+    private boolean allowsOutdated;
+
     @Parameters(
             paramLabel = "DIR",
             description = "the target directory, which is created if necessary")
@@ -80,6 +87,10 @@ public final class ExportAllCommand implements Subcommand {
         if (data != null && !backups.isEmpty()) {
             throw new ParameterException(
                     command.commandLine(), "--from-data cannot be used with --from-backups");
+        }
+        if (allowsOutdated && data == null) {
+            throw new ParameterException(
+                    command.commandLine(), "--allow-outdated needs --from-data");
         }
         Omissions omissions = new Omissions(directory);
         int tokenCount = 0;
@@ -127,7 +138,12 @@ public final class ExportAllCommand implements Subcommand {
         var _ = loadUnfinishedExport(BackupExport.PLACEHOLDER_CLUSTER_ID);
         Path file = directory.resolve("data-directory.zip");
         try {
-            List<String> gaps = OfflineBackup.write(source, file);
+            List<String> gaps =
+                    OfflineBackup.write(
+                            source,
+                            file,
+                            allowsOutdated,
+                            warning -> System.err.println("coterie: warning: " + warning));
             try (BackupReader reader =
                     BackupReader.open(List.of(BackupFile.open(file)), directory, _ -> {})) {
                 System.err.println(

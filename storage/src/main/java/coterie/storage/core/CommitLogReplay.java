@@ -51,6 +51,7 @@ final class CommitLogReplay {
     private final TreeRecovery treeRecovery;
     private Memtable memtable;
     private boolean hasIncompleteDelta;
+    private boolean ignoresLostEntries;
 
     /**
      * @param diskSpace its reserve is released if the disk is too full for the replay
@@ -115,6 +116,11 @@ final class CommitLogReplay {
         return lastState;
     }
 
+    /** Keeps the votes and hints that a corrupt log would void. No node may run on the result. */
+    void ignoreLostEntries() {
+        ignoresLostEntries = true;
+    }
+
     /**
      * Older tables, and the released entries that happen to survive, may hold values that have been
      * purged since.
@@ -126,7 +132,7 @@ final class CommitLogReplay {
         }
         if (storedState != null && mark != null && storedState.commitNumber() < mark.released()) {
             throw new CorruptShardException(
-                    "it has gone back from commit %s to commit %s"
+                    "it has gone back from commit %s to commit %s, as in a copy of a running node's files"
                             .formatted(mark.released(), storedState.commitNumber()));
         }
     }
@@ -196,6 +202,7 @@ final class CommitLogReplay {
             }
         }
         isCorrupt |= hasIncompleteDelta || mayLackSyncedEntries(lastState.commitNumber());
+        isCorrupt &= !ignoresLostEntries;
         if (tail.entryNumbers().isEmpty() && !isCorrupt) {
             return lastState;
         }

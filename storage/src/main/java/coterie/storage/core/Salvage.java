@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>It reduces all damage to the two kinds that a running shard repairs. A row whose key is known
  * becomes a <em>corrupt row</em> ({@link TableSalvage}). A partition that may lack other rows has
  * <em>lost writes</em>: its records are compared with all replicas, or its votes are void. Tables
- * that may have gone back in time give nothing, because they may hold purged values.
+ * that may have gone back in time give nothing, because they may hold purged values. Only an export
+ * may ask for their rows.
  */
 public final class Salvage {
 
@@ -41,6 +42,8 @@ public final class Salvage {
      * @param partitions all that map to the shard
      * @param hasChecksums whether its directory's format has them
      * @param registerExpiry the expiry of a register's content, which the storage cannot read
+     * @param keepsOutdatedRows whether to copy tables that may have gone back in time; no node may
+     *     run on the result
      */
     public record Shard(
             Partitioner partitioner,
@@ -49,7 +52,29 @@ public final class Salvage {
             boolean hasChecksums,
             ToLongFunction<byte[]> registerExpiry,
             long wallMillis,
-            RandomGenerator random) {}
+            RandomGenerator random,
+            boolean keepsOutdatedRows) {
+
+        /** A shard that will run again. */
+        public Shard(
+                Partitioner partitioner,
+                List<PartitionId> partitions,
+                StorageSettings settings,
+                boolean hasChecksums,
+                ToLongFunction<byte[]> registerExpiry,
+                long wallMillis,
+                RandomGenerator random) {
+            this(
+                    partitioner,
+                    partitions,
+                    settings,
+                    hasChecksums,
+                    registerExpiry,
+                    wallMillis,
+                    random,
+                    false);
+        }
+    }
 
     /**
      * What a salvage has saved and lost.
@@ -58,12 +83,14 @@ public final class Salvage {
      * @param corruptRows those of which only the key is known
      * @param lostRecords the partitions that lack records whose keys are unknown
      * @param lostVotes the partitions that may lack registers whose keys are unknown
+     * @param mayBeOutdated whether the tables may have gone back in time
      */
     public record Result(
             long rows,
             long corruptRows,
             SortedSet<PartitionId> lostRecords,
-            SortedSet<PartitionId> lostVotes) {}
+            SortedSet<PartitionId> lostVotes,
+            boolean mayBeOutdated) {}
 
     private static final System.Logger LOG = System.getLogger(Salvage.class.getName());
 
@@ -81,7 +108,7 @@ public final class Salvage {
     private boolean isStateVerified;
 
     /** Otherwise the marker of an earlier loss may be gone. */
-    private boolean hasKeptTables;
+    private boolean areTablesCurrent;
 
     private Salvage(
             Shard shard,
@@ -127,7 +154,7 @@ public final class Salvage {
         damaged.forEachRow(ShardTable.SHARD, this::onStateRow);
         ShardState state = stateIfCurrent(released);
         if (state != null) {
-            hasKeptTables = true;
+            areTablesCurrent = true;
             copyTables();
         } else {
             state =
@@ -139,22 +166,29 @@ public final class Salvage {
                             true,
                             mark == null ? 0 : log.runThatContinues(released));
             lostRecords.addAll(shard.partitions());
-            lostVotes.addAll(shard.partitions());
+            if (shard.keepsOutdatedRows()) {
+                copyTables();
+            } else {
+                lostVotes.addAll(shard.partitions());
+            }
         }
         copy.flush();
         tables.write(state, _ -> {});
         KeyedHash hash = new KeyedHash(shard.random().nextLong());
-        state =
+        CommitLogReplay replay =
                 new CommitLogReplay(
-                                tables,
-                                log,
-                                space,
-                                shard.partitioner(),
-                                shard.settings().memtableBytes(),
-                                hash,
-                                shard.settings().registerDigester(),
-                                LOG)
-                        .recoverFrom(state);
+                        tables,
+                        log,
+                        space,
+                        shard.partitioner(),
+                        shard.settings().memtableBytes(),
+                        hash,
+                        shard.settings().registerDigester(),
+                        LOG);
+        if (shard.keepsOutdatedRows() && !areTablesCurrent) {
+            replay.ignoreLostEntries();
+        }
+        state = replay.recoverFrom(state);
         // A lower number would look like a rollback of the whole node.
         return finish(state, Math.max(state.commitNumber(), mark == null ? 0 : mark.synced()));
     }
@@ -278,7 +312,7 @@ public final class Salvage {
                     LossMarker.forUnknownKeys(
                             partition,
                             log.hasSingleCopyRecords(),
-                            log.markAtStart() != null && hasKeptTables)) {
+                            log.markAtStart() != null && areTablesCurrent)) {
                 copy.put(
                         ShardTable.PENDING_REPAIRS,
                         RowKeys.pendingRepair(marker),
@@ -301,6 +335,7 @@ public final class Salvage {
                         commit,
                         replayed.mayHaveLostData(),
                         shard.random().nextLong()));
-        return new Result(indexes.rows(), indexes.corruptRows(), lostRecords, lostVotes);
+        return new Result(
+                indexes.rows(), indexes.corruptRows(), lostRecords, lostVotes, !areTablesCurrent);
     }
 }

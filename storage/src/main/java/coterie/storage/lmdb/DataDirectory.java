@@ -257,8 +257,13 @@ public final class DataDirectory implements AutoCloseable {
                 new ShardRecovery(
                         directory,
                         () -> openShard(directory, partitioner, Runnable::run, perShardSettings()),
-                        (expiry, skipsBadSectors) ->
-                                salvage(shard, partitioner, expiry, skipsBadSectors));
+                        (expiry, skipsBadSectors, keepsOutdatedRows) ->
+                                salvage(
+                                        shard,
+                                        partitioner,
+                                        expiry,
+                                        skipsBadSectors,
+                                        keepsOutdatedRows));
         LmdbShard opened;
         try {
             if (label.format() < DirectoryLabel.FORMAT_WITH_CHECKSUMS) {
@@ -329,14 +334,15 @@ public final class DataDirectory implements AutoCloseable {
     public Salvage.Result salvage(
             int shard, Partitioner partitioner, ToLongFunction<byte[]> registerExpiry)
             throws IOException {
-        return salvage(shard, partitioner, registerExpiry, false);
+        return salvage(shard, partitioner, registerExpiry, false, false);
     }
 
     private Salvage.Result salvage(
             int shard,
             Partitioner partitioner,
             ToLongFunction<byte[]> registerExpiry,
-            boolean skipsBadSectors)
+            boolean skipsBadSectors,
+            boolean keepsOutdatedRows)
             throws IOException {
         int copy = 1;
         while (Files.exists(path.resolve(CORRUPT_SHARD_PREFIX + shard + "-" + copy))) {
@@ -358,7 +364,8 @@ public final class DataDirectory implements AutoCloseable {
                                 label.format() >= DirectoryLabel.FORMAT_WITH_CHECKSUMS,
                                 registerExpiry,
                                 System.currentTimeMillis(),
-                                random),
+                                random,
+                                keepsOutdatedRows),
                         skipsBadSectors);
         LOG.log(
                 System.Logger.Level.WARNING,
@@ -371,6 +378,15 @@ public final class DataDirectory implements AutoCloseable {
                                 result.lostRecords(),
                                 result.lostVotes(),
                                 keptIn));
+        if (result.mayBeOutdated() && !keepsOutdatedRows) {
+            LOG.log(
+                    System.Logger.Level.WARNING,
+                    "no row of the old file of shard "
+                            + shard
+                            + " was used: it is older than the file 'synced' or cannot be dated, so it"
+                            + " may hold deleted keys. To export its rows, see"
+                            + " docs/failures.md#an-outdated-data-file");
+        }
         return result;
     }
 

@@ -1,6 +1,7 @@
 package coterie.storage.lmdb;
 
 import coterie.ring.Partitioner;
+import coterie.storage.core.Salvage;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,36 +18,46 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DirectoryCopy implements AutoCloseable {
     private final Path path;
+    private final boolean keepsOutdatedRows;
     private final List<String> incompleteShards = new ArrayList<>();
+    private final List<String> outdatedFiles = new ArrayList<>();
     private @Nullable DataDirectory opened;
 
     /**
      * @param path the place for the copy, which is deleted with all its contents
+     * @param keepsOutdatedRows whether to read data files that may have gone back in time
      */
-    public DirectoryCopy(Path path) {
+    public DirectoryCopy(Path path, boolean keepsOutdatedRows) {
         this.path = path;
+        this.keepsOutdatedRows = keepsOutdatedRows;
     }
 
-    /**
-     * Copies and opens the shards, and salvages the corrupt ones. The caller locks the original.
-     */
+    /** Copies and opens the shards, and salvages the corrupt ones. */
     public DataDirectory open(
-            Path original, Partitioner partitioner, ToLongFunction<byte[]> registerExpiry)
+            LockedDirectory original,
+            Partitioner partitioner,
+            ToLongFunction<byte[]> registerExpiry)
             throws IOException {
         NativeCode.deleteRecursively(path);
-        DirectoryLabel label = DirectoryLabel.read(original);
+        DirectoryLabel label = original.label();
         label.write(Files.createDirectories(path));
         int shardCount = label.shards().shards();
         for (int shard = 0; shard < shardCount; shard++) {
-            copyShard(original, DataDirectory.SHARD_PREFIX + shard);
+            copyShard(original.path(), DataDirectory.SHARD_PREFIX + shard);
         }
         DataDirectory trial = openShards(label, partitioner);
         for (int shard = 0; shard < shardCount; shard++) {
-            if (trial.recovery(shard).isNeeded()) {
-                trial.recovery(shard).attempt(registerExpiry, false);
-            }
-            if (Files.exists(path.resolve(DataDirectory.CORRUPT_SHARD_PREFIX + shard + "-1"))) {
-                incompleteShards.add(DataDirectory.SHARD_PREFIX + shard + " is corrupt");
+            ShardRecovery recovery = trial.recovery(shard);
+            Salvage.Result salvage =
+                    recovery.isNeeded()
+                            ? recovery.attempt(registerExpiry, false, keepsOutdatedRows)
+                            : null;
+            if (salvage != null) {
+                String name = DataDirectory.SHARD_PREFIX + shard;
+                incompleteShards.add(name + " is corrupt");
+                if (salvage.mayBeOutdated()) {
+                    outdatedFiles.add(name + "/" + LmdbTables.FILE_NAME);
+                }
             }
         }
         return openShards(label, partitioner);
@@ -84,6 +95,11 @@ public final class DirectoryCopy implements AutoCloseable {
     /** Describes each shard that may lack keys. */
     public List<String> incompleteShards() {
         return List.copyOf(incompleteShards);
+    }
+
+    /** The data files that may have gone back in time. */
+    public List<String> outdatedFiles() {
+        return List.copyOf(outdatedFiles);
     }
 
     private void closeShards() throws IOException {

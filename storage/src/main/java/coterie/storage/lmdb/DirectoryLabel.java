@@ -39,8 +39,9 @@ record DirectoryLabel(
 
     /** Ends the message about a label that is corrupt or missing. */
     static final String REMEDY =
-            "; restore the file from a backup of this directory, or move the directory away and"
-                    + " start the node with --join, so that the other members refill it";
+            ". Keep the directory: 'coterie export-all --from-data' can still read its keys. Restore the"
+                    + " file from a copy of this directory, or move the directory away and start the"
+                    + " node with --join, which refills only the keys that other members have";
 
     /** The newest format that this build reads. */
     static final int LATEST_FORMAT = 9;
@@ -79,6 +80,23 @@ record DirectoryLabel(
                 Files.readString(directory.resolve(FILE_NAME), StandardCharsets.ISO_8859_1)
                         .lines()
                         .toList());
+    }
+
+    /** Replaces a lost label in a temporary copy, for which only the number of shards matters. */
+    static DirectoryLabel placeholder(Path directory) {
+        int shards = ShardMap.MAX_SHARDS;
+        while (shards > 1
+                && !Files.exists(directory.resolve(DataDirectory.SHARD_PREFIX + (shards - 1)))) {
+            shards--;
+        }
+        return new DirectoryLabel(
+                new ClusterId("0".repeat(16)),
+                new NodeId("unknown"),
+                new ShardMap(shards),
+                0,
+                LATEST_FORMAT,
+                CURRENT_RELEASE,
+                false);
     }
 
     static DirectoryLabel parse(Path directory, List<String> lines) throws IOException {

@@ -15,7 +15,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -67,6 +69,32 @@ public final class LockedDirectory implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             lockFile.close();
             throw e;
+        }
+    }
+
+    /**
+     * Locks an existing directory for a {@link DirectoryCopy}, even if its label is missing or
+     * corrupt.
+     */
+    public static LockedDirectory acquireToCopy(Path path, Consumer<String> warnings)
+            throws IOException {
+        if (Files.notExists(path.resolve(DirectoryLabel.FILE_NAME))
+                && !(Files.isDirectory(path) && hasShards(path))) {
+            throw new IOException(path + " is not a data directory");
+        }
+        try {
+            return acquire(path);
+        } catch (DirectoryRejectedException e) {
+            if (e.reason() != Reason.CORRUPT) {
+                throw e;
+            }
+            DirectoryLabel label = DirectoryLabel.placeholder(path);
+            warnings.accept(
+                    "%s is missing or corrupt; the directory is assumed to have no shard after %s"
+                            .formatted(
+                                    path.resolve(DirectoryLabel.FILE_NAME),
+                                    DataDirectory.SHARD_PREFIX + (label.shards().shards() - 1)));
+            return new LockedDirectory(path, label, lock(path));
         }
     }
 
@@ -148,6 +176,14 @@ public final class LockedDirectory implements AutoCloseable {
         }
     }
 
+    Path path() {
+        return path;
+    }
+
+    DirectoryLabel label() {
+        return Objects.requireNonNull(label);
+    }
+
     /** The cluster that owns the directory, or null if the directory is unassigned. */
     public @Nullable ClusterId cluster() {
         return label == null ? null : label.cluster();
@@ -188,14 +224,12 @@ public final class LockedDirectory implements AutoCloseable {
         return DurableFile.withCopyDetection(path, DataDirectory.RUN_HISTORY_FILE_NAME);
     }
 
-    /**
-     * Whether a shard's subdirectory is missing. Opening that shard would recreate it without data.
-     */
-    public boolean hasMissingShards() {
-        return label != null
-                && IntStream.range(0, label.shards().shards())
-                        .anyMatch(shard ->
-                                !Files.exists(path.resolve(DataDirectory.SHARD_PREFIX + shard)));
+    /** The shards' subdirectories that are missing. Opening would recreate them without data. */
+    public List<String> missingShards() {
+        return IntStream.range(0, label == null ? 0 : label.shards().shards())
+                .mapToObj(shard -> DataDirectory.SHARD_PREFIX + shard)
+                .filter(name -> !Files.exists(path.resolve(name)))
+                .toList();
     }
 
     /**
@@ -266,7 +300,7 @@ public final class LockedDirectory implements AutoCloseable {
 
     /** Gives an assigned directory a new id, with which it may take over. */
     public void renewId() throws IOException {
-        DirectoryLabel old = Objects.requireNonNull(label);
+        DirectoryLabel old = label();
         DirectoryLabel renewed =
                 new DirectoryLabel(
                         old.cluster(),

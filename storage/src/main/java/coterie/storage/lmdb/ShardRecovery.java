@@ -2,6 +2,7 @@ package coterie.storage.lmdb;
 
 import coterie.storage.ShardCorruption;
 import coterie.storage.core.CorruptShardException;
+import coterie.storage.core.Salvage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +22,10 @@ public final class ShardRecovery {
     }
 
     interface Salvager {
-        void salvage(ToLongFunction<byte[]> registerExpiry, boolean skipsBadSectors)
+        Salvage.Result salvage(
+                ToLongFunction<byte[]> registerExpiry,
+                boolean skipsBadSectors,
+                boolean keepsOutdatedRows)
                 throws IOException;
     }
 
@@ -77,17 +81,26 @@ public final class ShardRecovery {
      */
     public void attempt(ToLongFunction<byte[]> registerExpiry, boolean isLasting)
             throws IOException {
+        var _ = attempt(registerExpiry, isLasting, false);
+    }
+
+    /** Returns null if no salvage was needed. */
+    Salvage.@Nullable Result attempt(
+            ToLongFunction<byte[]> registerExpiry, boolean isLasting, boolean keepsOutdatedRows)
+            throws IOException {
         try {
+            Salvage.Result result = null;
             shard().close();
             if (isLasting) {
                 new MarkFile(directory).deleteIfUnreadable();
             }
             if (isKnownToBeCorrupt() || !opensOnTrial(isLasting)) {
                 obstacle = null;
-                salvager.salvage(registerExpiry, isLasting);
+                result = salvager.salvage(registerExpiry, isLasting, keepsOutdatedRows);
             }
             obstacle = null;
             isRecovered = true;
+            return result;
         } catch (IOException | RuntimeException e) {
             obstacle = StorageErrors.explain(e);
             throw new IOException(obstacle, e);

@@ -84,6 +84,7 @@ class SalvageTest {
     private final List<Map.Entry<byte[], byte[]>> strayRows = new ArrayList<>();
     private boolean mayLackLastTransaction;
     private boolean hasChecksums = true;
+    private boolean keepsOutdatedRows;
     private SimulatedDisk older;
     private SimulatedDisk intact;
     private SimulatedDisk damaged;
@@ -198,7 +199,8 @@ class SalvageTest {
                         hasChecksums,
                         _ -> EXPIRY_MILLIS,
                         SALVAGE_MILLIS,
-                        new SplittableRandom(1));
+                        new SplittableRandom(1),
+                        keepsOutdatedRows);
         result =
                 Salvage.run(
                         shard,
@@ -291,6 +293,7 @@ class SalvageTest {
     private void assertEverythingLost() throws MalformedException {
         assertLosses(ALL, ALL, ALL);
         assertThat(result.rows()).isZero();
+        assertThat(result.mayBeOutdated()).isTrue();
         assertThat(state(salvaged).mayHaveLostData()).isTrue();
     }
 
@@ -634,6 +637,25 @@ class SalvageTest {
         damaged.table(SHARD).clear();
         salvage();
         assertEverythingLost();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anExportMayKeepTablesThatHaveGoneBack(boolean isLogLost) throws Exception {
+        harness.start();
+        probe.store(EngineProbe.key("logged"), EngineProbe.write(null, "v"));
+        crash();
+        restoreTables(older);
+        if (isLogLost) {
+            damaged.revertLog(new SimulatedDisk());
+        }
+        keepsOutdatedRows = true;
+        salvage();
+
+        assertThat(result.mayBeOutdated()).isTrue();
+        INDEXED.forEach(table -> assertThat(rows(salvaged, table)).containsAll(rows(older, table)));
+        assertThat(salvaged.table(RECORDS))
+                .hasSize(older.table(RECORDS).size() + (isLogLost ? 0 : 1));
     }
 
     @Test

@@ -196,7 +196,7 @@ final class DataDirectoryTest {
         assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.CORRUPT,
-                "its file coterie.folder is missing");
+                "its file coterie.folder is missing. Keep the directory");
     }
 
     @ParameterizedTest

@@ -13,6 +13,7 @@ import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.log.LogMark;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -22,6 +23,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.concurrent.CompletableFuture;
+import java.util.logging.Handler;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.logging.StreamHandler;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -113,6 +118,40 @@ final class ShardRecoveryTest {
 
         assertRestartsWithTheValue(true);
         assertThat(root.resolve("corrupt-shard-0-1/data.mdb")).hasBinaryContent(corrupt);
+    }
+
+    @Test
+    void theLogSaysWhyASalvageUsesNoRowOfAnOutdatedFile() throws IOException {
+        Files.write(file("synced"), new LogMark(100, 100, false).encode());
+        restart();
+        assertThat(recovery.problem()).contains("it has gone back");
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        Handler handler = new StreamHandler(text, new SimpleFormatter());
+        Logger log = Logger.getLogger(DataDirectory.class.getName());
+        log.addHandler(handler);
+        try {
+            attempt();
+        } finally {
+            log.removeHandler(handler);
+            handler.close();
+        }
+
+        assertThat(text.toString(StandardCharsets.UTF_8))
+                .contains("no row of the old file", "deleted keys", "To export");
+    }
+
+    @Test
+    void aCopyCanReadAnOutdatedFileWithoutItsLabel(@TempDir Path work) throws IOException {
+        kill();
+        Files.write(file("synced"), new LogMark(100, 100, false).encode());
+        Files.delete(root.resolve(DirectoryLabel.FILE_NAME));
+
+        try (LockedDirectory original = LockedDirectory.acquireToCopy(root, _ -> {});
+                DirectoryCopy copy = new DirectoryCopy(work.resolve("copy"), true)) {
+            assertThat(copy.open(original, LmdbTestStore.PARTITIONER, _ -> 0).buckets(false))
+                    .containsExactly(KEY.bucket());
+            assertThat(copy.outdatedFiles()).containsExactly("shard-0/data.mdb");
+        }
     }
 
     @Test

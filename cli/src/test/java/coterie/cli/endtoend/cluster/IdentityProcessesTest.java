@@ -582,7 +582,8 @@ class IdentityProcessesTest {
         n1.close();
         NodeUnderTest withInitialMembers = launch("wiped", "n2", 1, "--cluster", initialMembers);
         assertThat(withInitialMembers.exitStatus()).isEqualTo(1);
-        assertThat(withInitialMembers.stderr()).contains("its cluster is not new", "--join");
+        assertThat(withInitialMembers.stderr())
+                .contains("its cluster is not new", "disk is mounted", "--join");
         NodeUnderTest restarted = launch("wiped", "n2", 1, "--cluster", initialMembers);
         assertThat(restarted.exitStatus()).as("started again by a supervisor").isEqualTo(1);
     }
@@ -644,7 +645,9 @@ class IdentityProcessesTest {
         NodeUnderTest restarted = launch("one", "n1", 0);
 
         assertThat(restarted.exitStatus()).isEqualTo(1);
-        assertThat(restarted.stderr()).contains("shards are missing");
+        assertThat(restarted.stderr())
+                .contains("shards are missing: shard-0.", "mounted", "only copy")
+                .doesNotContain("empty");
     }
 
     @Test

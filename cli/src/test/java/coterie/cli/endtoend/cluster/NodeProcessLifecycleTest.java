@@ -228,7 +228,11 @@ class NodeProcessLifecycleTest {
         String other = clusterOption(List.of(ports.get(0), ports.get(3)));
         try (NodeUnderTest foreign = serve(0, ports.subList(1, 2), other)) {
             assertThat(foreign.exitStatus()).isEqualTo(1);
-            assertThat(foreign.stderr()).contains("belongs to the cluster");
+            assertThat(foreign.stderr())
+                    .contains(
+                            "belongs to the cluster",
+                            "--cluster names [n1, n2]",
+                            "remove --cluster");
         }
     }
 
