@@ -11,6 +11,7 @@ import httpx
 from ._connections import Exchange
 from ._errors import TRANSIENT
 from ._io import IO, Task
+from ._version import USER_AGENT
 
 LOG = logging.getLogger("coterie")
 
@@ -64,7 +65,8 @@ class Node:
             return self._probe
 
     async def _run_probe(self) -> None:
-        exchange = Exchange(httpx.Request("GET", self.url + "/health/ready"), PROBE_TIMEOUT, PROBE_TIMEOUT)
+        request = httpx.Request("GET", self.url + "/health/ready", headers=USER_AGENT)
+        exchange = Exchange(request, PROBE_TIMEOUT, PROBE_TIMEOUT)
         await self._io.perform(exchange)
         if isinstance(response := exchange.outcome, Exception):
             self.failed, self.probe_failure = True, response

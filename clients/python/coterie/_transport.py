@@ -21,13 +21,14 @@ from ._errors import RETRIABLE, CoterieError, UnavailableError, is_absent, is_un
 from ._io import CHECK_INTERVAL, IO, Task, Work
 from ._nodes import PROBE_INTERVAL, HedgeBudget, Node, NodeSelector
 from ._request import ATTEMPT, Request
+from ._version import USER_AGENT
 
 # Times are in seconds.
 MAX_RETRY_WINDOW = 300  # half of the time for which the cluster deduplicates request ids
 MAX_RETRY_AFTER = 60
 MIN_UPLOAD_BYTES_PER_SECOND = 64_000
 
-_HEADERS = {"accept": "*/*", "accept-encoding": "gzip", "user-agent": f"python-httpx/{httpx.__version__}"}
+_HEADERS = {"accept": "*/*", "accept-encoding": "gzip"} | USER_AGENT
 _KEY = re.compile("/v1/(kv|strong)/[^/?]+/[^?]")
 
 

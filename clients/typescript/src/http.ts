@@ -3,6 +3,7 @@ import { Agent as TlsAgent } from "node:https";
 import { urlToHttpOptions } from "node:url";
 import { invalid } from "./arguments.js";
 import { checkTls, isCertificateError, type TlsOptions } from "./tls.js";
+import { VERSION } from "./version.js";
 
 /** Inside the client, header names are in lower case. */
 export type HeaderFields = Record<string, string>;
@@ -36,6 +37,7 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 const IDLE_TIMEOUT_MS = 4000;
 /** A context can exceed the default of Node.js. */
 const MAX_HEADER_BYTES = 65_536;
+const USER_AGENT = { "user-agent": `coterie-typescript/${VERSION}` };
 
 /** Unlike `fetch`, this knows whether a request was sent, and keeps its connection after a HEAD. */
 export function httpConnector(url: string, tls: TlsOptions): Connector {
@@ -53,7 +55,7 @@ export function httpConnector(url: string, tls: TlsOptions): Connector {
       agent,
       method,
       path,
-      headers,
+      headers: { ...USER_AGENT, ...headers },
       maxHeaderSize: MAX_HEADER_BYTES,
     });
     let isConnected = outgoing.reusedSocket;
@@ -98,7 +100,7 @@ export function fetchConnector(url: string, fetch: Fetch): Connector {
     // Nodes never redirect, so a redirect comes from a proxy, and must not count as a success.
     const init = {
       method,
-      headers: new Headers(headers),
+      headers: new Headers({ ...USER_AGENT, ...headers }),
       body,
       redirect: "manual",
       signal: controller.signal,

@@ -289,7 +289,7 @@ final class Call {
             if (isProbing) {
                 node.onResponse(
                         transport.probe(
-                                node.address(HttpRequest.newBuilder(), "/health/live"),
+                                node.address(HttpClients.newRequest(), "/health/live"),
                                 min(min(timeout, Endpoint.PROBE_TIMEOUT), timeLeft()),
                                 abort));
                 isProbing = false;

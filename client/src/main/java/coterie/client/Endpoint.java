@@ -141,7 +141,7 @@ final class Endpoint {
             silentSinceNanos = System.nanoTime();
         }
         try {
-            HttpRequest request = address(HttpRequest.newBuilder(), "/health/ready");
+            HttpRequest request = address(HttpClients.newRequest(), "/health/ready");
             onProbed(transport.probe(request, PROBE_TIMEOUT, new CompletableFuture<>()));
             done.complete(null);
         } catch (IOException | TimeoutException | RuntimeException | Error e) {

@@ -1,7 +1,10 @@
 package coterie.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -27,7 +30,22 @@ final class HttpClients {
 
     private static final int MAX_PORT = 65_535;
 
+    private static final String USER_AGENT = "coterie-java/" + version();
+
     private HttpClients() {}
+
+    /** An application's packaging may drop the resource, which must not stop the client. */
+    private static String version() {
+        try (InputStream in = HttpClients.class.getResourceAsStream("version.txt")) {
+            return in == null ? "unknown" : new String(in.readAllBytes(), UTF_8).strip();
+        } catch (IOException e) {
+            return "unknown";
+        }
+    }
+
+    static HttpRequest.Builder newRequest() {
+        return HttpRequest.newBuilder().header("User-Agent", USER_AGENT);
+    }
 
     private static @Nullable HttpClient sharedPlaintextClient;
     private static int sharedClientUsers;
@@ -131,9 +149,10 @@ final class HttpClients {
                     "the target is '" + request.target() + "', but must begin with /");
         }
         HttpRequest.Builder builder =
-                HttpRequest.newBuilder(URI.create("http://node" + request.target()))
+                newRequest()
+                        .uri(URI.create("http://node" + request.target()))
                         .method(request.method(), BodyPublishers.noBody());
-        request.headers().forEach(builder::header);
+        request.headers().forEach(builder::setHeader);
         return builder;
     }
 
