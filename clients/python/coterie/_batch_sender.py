@@ -6,11 +6,12 @@ from dataclasses import dataclass, replace
 from itertools import chain, repeat
 from threading import Event
 from typing import Any, Generic, TypeVar
+from uuid import uuid4
 
 import httpx
 
 from ._documents import Document, parse
-from ._errors import RETRIABLE, CoterieError, problem
+from ._errors import RETRIABLE, CoterieError, is_rejection, problem
 from ._keys import AsyncKeys, latest
 from ._request import AttemptTag
 from ._sender import OVERWRITE, RETRY_AFTER, Sender
@@ -25,12 +26,16 @@ HEADERS = {"Content-Type": "application/x-ndjson", OVERWRITE: "false"}
 
 
 class BatchResult(Generic[T]):
-    """The result of one request, once its batch is sent. `error` is None if it succeeded."""
+    """The result of one request, once its batch is sent. `error` is None if it succeeded.
+
+    `pending` is true until the request has succeeded or was permanently rejected, so the next `flush` sends it.
+    """
 
     def __init__(self, key: str) -> None:
         self.key = key
         self.error: CoterieError | None = None
         self.resent = False
+        self.pending = False
         self._entry: Versioned[T] | None = None
 
     def get(self) -> Versioned[T]:
@@ -38,7 +43,7 @@ class BatchResult(Generic[T]):
         if self.error:
             raise self.error
         if self._entry is None:
-            raise RuntimeError(f"{self.key!r} has no result until the batch's send has returned")
+            raise RuntimeError(f"{self.key!r} has no result until the batch's send or flush has returned")
         return self._entry
 
 
@@ -50,6 +55,19 @@ class Item:
     value: object
     is_read: bool
     is_repeatable: bool  # if the bucket keeps siblings
+    is_additive: bool  # a map update that only adds, so that its order among such updates is free
+    needs_id: bool  # an increment without a request id
+
+    def bucket_and_key(self) -> tuple[str, str]:
+        return self.bucket.name, self.result.key
+
+    def commutes_with(self, other: "Item") -> bool:
+        return (self.is_read and other.is_read) or (self.is_additive and other.is_additive)
+
+    def counting_once(self) -> "Item":
+        if not (self.needs_id and self.bucket._sender.may_resend):
+            return self
+        return replace(self, line=f'{{"id":"{uuid4()}",'.encode() + self.line[1:], needs_id=False)
 
     def has_succeeded(self) -> bool:
         return self.result._entry is not None
@@ -61,6 +79,13 @@ class Item:
         unknown = not self.is_read and (error.may_have_applied or was_resent or self.is_unknown())
         self.result.error = copy(error)
         self.result.error.may_have_applied = unknown
+        self.result.pending = not is_rejection(error) and (self.bucket._sender.may_resend or not unknown)
+
+    def hold(self, cause: CoterieError) -> None:
+        """Reports the error of an earlier request for the key, which says nothing about this one's outcome."""
+        error = copy(cause)
+        error.may_have_applied = self.is_unknown()
+        self.result.error = error
 
     def record(self, line: bytes, was_resent: bool) -> None:
         entry, result = parse(line, "status", True), self.result
@@ -71,7 +96,7 @@ class Item:
         if "problem" in entry and not (self.is_read and entry["status"] == 404 and "key" in entry):
             raise problem(httpx.Response(entry["status"], json=entry["problem"]), self.is_read, False)
         result.resent = not self.is_read and (was_resent or self.is_unknown())
-        result.error = None
+        result.error, result.pending = None, False
         result._entry = self.bucket._entry(entry) if self.is_read else self._written(entry)
         if result.resent:
             for listener in self.bucket._sender.on_resend:
@@ -91,6 +116,39 @@ async def send_batch(client: Sender, items: list[Item]) -> None:
                 await sender.pause(RETRY_AFTER)
             if not (part := await _send_part(sender, part, tag)):
                 break
+
+
+async def flush_batch(client: Sender, items: list[Item]) -> None:
+    held: dict[tuple[str, str], CoterieError] = {}
+    for round_ in _rounds([item for item in items if item.result.pending]):
+        ready = []
+        for item in round_:
+            if cause := held.get(item.bucket_and_key()):
+                item.hold(cause)
+            else:
+                ready.append(item)
+        await send_batch(client, ready)
+        for item in ready:
+            if item.result.pending and item.result.error:
+                held[item.bucket_and_key()] = item.result.error
+
+
+def _rounds(items: list[Item]) -> list[list[Item]]:
+    """A node continues with a key's next request after a failure, and the resend would then reorder them.
+
+    So they share a round only if their order does not matter.
+    """
+    rounds: list[list[Item]] = []
+    latest: dict[tuple[str, str], tuple[Item, int]] = {}
+    for item in items:
+        last, index = latest.get(item.bucket_and_key(), (None, 0))
+        if last and not item.commutes_with(last):
+            index += 1
+        latest[item.bucket_and_key()] = item, index
+        if index == len(rounds):
+            rounds.append([])
+        rounds[index].append(item)
+    return rounds
 
 
 def _parts(items: list[Item]) -> Iterator[list[Item]]:
@@ -161,7 +219,7 @@ async def _retries(sender: Sender, part: list[Item]) -> list[Item]:
         may_resend = False
     retries, finished = [], set()
     for item in reversed(part):
-        key, error = (item.bucket.name, item.result.key), item.result.error
+        key, error = item.bucket_and_key(), item.result.error
         is_safe = not item.is_unknown() or (may_resend and item.is_repeatable)
         if error and error.status in RETRIABLE and is_safe and key not in finished:
             retries.append(item)

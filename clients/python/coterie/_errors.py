@@ -62,6 +62,11 @@ def _fields(response: httpx.Response) -> dict[str, Any]:
         return {}
 
 
+def is_rejection(error: CoterieError) -> bool:
+    """Whether repeating the request is of no use. A partial write is already stored."""
+    return error.code == "partial" or (300 <= error.status < 500 and error.status not in (408, 429))
+
+
 def is_untrusted(error: BaseException | None) -> bool:
     """Whether a connection failed because the client has rejected the node's certificate."""
     if error is None or isinstance(error, ssl.SSLCertVerificationError):

@@ -14,7 +14,7 @@ from threading import Event
 from typing import Any
 
 import cart
-from coterie import TEXT, AsyncCoterie, Coterie, CoterieError, Lock, MapValue, Options, Versioned
+from coterie import TEXT, AsyncCoterie, BatchResult, Coterie, CoterieError, Lock, MapValue, Options, Versioned
 
 IS_ASYNC = sys.argv[1:] == ["async"]
 HOUR = timedelta(hours=1)
@@ -39,6 +39,12 @@ def describe(error: CoterieError) -> str:
     if error.code == "timeout":
         return "timeout"
     return f"{type(error).__name__} {error.code}" + " unknown" * error.may_have_applied
+
+
+def outcome_of_flush(result: BatchResult[Any]) -> str:
+    if not result.error:
+        return "resent" if result.resent else "ok"
+    return ("pending" if result.pending else result.error.code) + " unknown" * result.error.may_have_applied
 
 
 class Driver:
@@ -162,6 +168,13 @@ class Driver:
             case "batch-again":
                 results = await done(self.kept.send())
                 return ", ".join(describe(result.error) if result.error else "ok" for result in results) or "empty"
+            case "new-batch":
+                self.kept = client.batch()
+                return None
+            case "queue":
+                return self.queue([key, *words])
+            case "flush":
+                return ", ".join(map(outcome_of_flush, await done(self.kept.flush()))) or "empty"
             case "range":
                 entries = bucket.range(key, reverse="reverse" in words, page_size=2)
                 return self.entries([entry async for entry in each(entries)])
@@ -236,6 +249,8 @@ class Driver:
                 self.kept = self.client.batch()
                 self.kept.update(self.maps, key, increment={"n": 1}, once=True)
                 await done(self.kept.send_or_fail(timeout=timeout))
+            case "flush":
+                await done(self.kept.flush(timeout=timeout))
             case _:
                 raise NotImplementedError(name)
 
@@ -250,8 +265,8 @@ class Driver:
         keys = [self.strong.key(name) for name in names]
         return self.client.transact(keys, lambda tx: [tx.put(key, [*(tx.get(key) or []), item]) for key in keys])
 
-    async def batch(self, requests: list[str]) -> AsyncIterator[str]:
-        batch = self.kept = self.client.batch()
+    def queue(self, requests: list[str]) -> None:
+        batch = self.kept
         for verb, key, *words in (request.split(":") for request in requests):
             if verb == "count":
                 batch.update(self.maps, key, increment={"n": 1}, once="once" in words)
@@ -259,7 +274,11 @@ class Driver:
                 batch.put(self.lists, self.seen, words)
             else:
                 getattr(batch, verb)(self.lists, key, *([words] if words else []))
-        for request, result in zip(requests, await done(batch.send())):
+
+    async def batch(self, requests: list[str]) -> AsyncIterator[str]:
+        self.kept = self.client.batch()
+        self.queue(requests)
+        for request, result in zip(requests, await done(self.kept.send())):
             try:
                 entry = result.get()
                 yield self.see(entry) if request.startswith("get:") else "partial" if entry.partial else "ok"

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { invalid } from "./arguments.js";
 import { AttemptTag } from "./attempts.js";
@@ -5,6 +6,7 @@ import { type Entry, parseDocument, siblingsOf } from "./documents.js";
 import {
   asUnknown,
   CoterieError,
+  isRejection,
   isRetriable,
   partialWrite,
   problem,
@@ -21,22 +23,33 @@ export interface BatchResult {
   readonly error?: CoterieError | undefined;
   /** Whether this write was sent again after an unknown outcome. */
   readonly resent: boolean;
+  /** True if the request has failed for now, so that the next flush sends it again. */
+  readonly pending?: boolean;
   /** Returns or throws what the same method of the bucket would have. */
   get<T>(bucket: Keys<T>): Versioned<T>;
 }
 
 /** @internal */
 export interface Item {
-  bucket: Pick<Keys<unknown>, "name" | "scope" | "mayResend" | "onResend" | "acceptsPartial" | "failsOnPartial">;
+  bucket: Pick<
+    Keys<unknown>,
+    "name" | "scope" | "resends" | "mayResend" | "onResend" | "acceptsPartial" | "failsOnPartial"
+  >;
   key: string;
   /** The bucket and the key. */
   id: string;
   isRead: boolean;
   /** Whether a write can be sent twice to a bucket that keeps siblings. */
   isRepeatable: boolean;
+  /** Whether it is a map update that only adds, so that its order among such updates is free. */
+  isAdditive: boolean;
+  increments: boolean;
+  hasRequestId: boolean;
   /** Undefined if there is nothing to send. */
   line?: Uint8Array;
   base64?: string;
+  /** Why it has last failed, with an unknown outcome if any call has left one. */
+  failure?: CoterieError;
 }
 
 interface Success extends Entry {
@@ -74,6 +87,24 @@ export class BatchSender {
       }
     }
     for (const item of items) if (!item.line) this.store(item, { key: item.key }, false);
+    return items.flatMap((item) => this.results.get(item) ?? []);
+  }
+
+  /** Unlike `send`, it omits what was permanently rejected, and no request overtakes a pending one for its key. */
+  async flush(items: Item[]): Promise<BatchResult[]> {
+    for (const item of items) if (item.failure) this.results.set(item, resultOf(item, item.failure, false));
+    const held = new Map<string, CoterieError>();
+    for (const round of rounds(items.filter((item) => !item.failure || !isFinal(item, item.failure)))) {
+      for (const item of round) {
+        const cause = held.get(item.id);
+        if (cause) this.results.set(item, resultOf(item, withOutcome(cause, this.isUnknown(item)), false));
+        else addRequestId(item);
+      }
+      const ready = round.filter(({ id }) => !held.has(id));
+      await this.send(ready);
+      for (const item of ready) if (item.failure && !isFinal(item, item.failure)) held.set(item.id, item.failure);
+    }
+    if (held.size > 0) this.scope.deadline.check(this.mayHaveApplied);
     return items.flatMap((item) => this.results.get(item) ?? []);
   }
 
@@ -124,10 +155,9 @@ export class BatchSender {
   private store(item: Item, outcome: Success | CoterieError, wasPartResent: boolean): void {
     const resent = !item.isRead && (wasPartResent || this.isUnknown(item));
     if (resent) item.bucket.onResend();
-    this.results.set(
-      item,
-      resultOf(item, resent && outcome instanceof CoterieError ? asUnknown(outcome) : outcome, resent),
-    );
+    const result = resultOf(item, resent && outcome instanceof CoterieError ? asUnknown(outcome) : outcome, resent);
+    this.results.set(item, result);
+    item.failure = result.error && item.failure?.mayHaveApplied ? asUnknown(result.error) : result.error;
   }
 
   private isUnknown(item: Item): boolean {
@@ -148,6 +178,33 @@ export class BatchSender {
     }
     return retries;
   }
+}
+
+const isFinal = ({ bucket }: Item, error: CoterieError) =>
+  isRejection(error) || (error.mayHaveApplied && !bucket.resends);
+
+function addRequestId(item: Item): void {
+  if (!item.line || !item.increments || item.hasRequestId || !item.bucket.resends) return;
+  item.line = Buffer.concat([Buffer.from(`{"id":"${randomUUID()}",`), item.line.subarray(1)]);
+  item.hasRequestId = true;
+}
+
+/**
+ * A node continues with a key's next request after a failure, and the resend would then reorder them. So they share a
+ * round only if their order does not matter.
+ */
+function rounds(items: Item[]): Item[][] {
+  const all: Item[][] = [];
+  const latest = new Map<string, [Item, number]>();
+  for (const item of items) {
+    const [last, lastIndex = 0] = latest.get(item.id) ?? [];
+    const commutes = !last || (item.isRead && last.isRead) || (item.isAdditive && last.isAdditive);
+    const index = commutes ? lastIndex : lastIndex + 1;
+    latest.set(item.id, [item, index]);
+    all[index] ??= [];
+    all[index].push(item);
+  }
+  return all;
 }
 
 async function mayResend(scope: Scope, items: Item[]): Promise<boolean> {
@@ -189,15 +246,14 @@ function parseLine({ bucket, isRead, base64 }: Item, source = ""): Success | Cot
   }
 }
 
-function resultOf(
-  { bucket: { name }, key, base64 }: Item,
-  outcome: Success | CoterieError,
-  resent: boolean,
-): BatchResult {
+function resultOf(item: Item, outcome: Success | CoterieError, resent: boolean): BatchResult {
+  const { key, base64 } = item;
+  const { name } = item.bucket;
   return {
     key,
     error: outcome instanceof CoterieError ? outcome : undefined,
     resent,
+    ...(outcome instanceof CoterieError && !isFinal(item, outcome) && { pending: true }),
     get(bucket) {
       if (bucket?.name !== name) throw invalid("the bucket", bucket?.name ?? bucket, `the bucket object of '${name}'`);
       if (outcome instanceof CoterieError) throw outcome;

@@ -14,22 +14,22 @@ interface Fields {
   overwrite?: true;
   id?: string;
   base64?: string;
+  increment?: unknown;
 }
 
-/**
- * Many requests for ordinary keys and maps. It is not atomic, but requests for the same key run in order.
- * Sending it again sends the requests that have not succeeded, and any new ones. If there are none, it sends the whole
- * batch again. Adding a request after a send begins a new batch, without the requests that succeed.
- */
+const ADDITIVE_FIELDS = ["op", "id", "increment", "add", "enable"];
+
+/** Many requests for ordinary keys and maps. It is not atomic, but requests for the same key run in order. */
 export class Batch {
-  /** The requests that have not succeeded. */
+  /** The requests that have not succeeded. A rejected one stays until a flush has returned its result. */
   private items: Item[] = [];
-  /** The requests of the first send after the last addition. */
+  /** The requests of the first send after the last addition or flush. */
   private sent: Item[] = [];
   private hasAdditions = false;
   /** A later write of these keys is not resent, because the repeated read would see it. */
   private readKeys = new Set<string>();
   private sending: Promise<unknown> | undefined;
+  private hasWarned = false;
 
   constructor(private readonly scope: Scope) {}
 
@@ -57,7 +57,7 @@ export class Batch {
     return this.append(bucket, key.key, key.version ? { op: "delete", context: key.version } : undefined);
   }
 
-  /** It is not resent after an unknown outcome, but with `once` it counts once if you send the batch again. */
+  /** After an unknown outcome, only another call repeats it. With `send`, its increments then need `once`. */
   update(
     maps: MapBucket,
     key: string,
@@ -71,7 +71,32 @@ export class Batch {
     return this.append(maps, key, effective && { ...fields, ...effective });
   }
 
-  /** Returns a result for each request that the batch held, in order, whether it failed or not. */
+  /**
+   * Sends each request until it has succeeded or was permanently rejected, and never again. Returns a result for each
+   * request that the batch held, in order. One that still fails after this call's retries is `pending`, and the next
+   * flush sends it. Increments get a request id, so a resend within 10 minutes counts once. A flush begins once the
+   * batch's earlier calls have ended, and throws only at its `timeoutMs` or `signal`.
+   */
+  async flush(options?: CallOptions): Promise<BatchResult[]> {
+    const sender = new BatchSender(this.scope.begin(options));
+    while (this.sending) await sender.scope.deadline.bound(this.sending);
+    // A later send begins a new batch.
+    [this.sent, this.hasAdditions] = [[], true];
+    const items = [...this.items];
+    const flushed = sender.flush(items).then((results) => {
+      const finished = new Set(items.filter((_, index) => !results[index]?.pending));
+      this.items = this.items.filter((item) => !finished.has(item));
+      return results;
+    });
+    return this.track(sender, flushed);
+  }
+
+  /**
+   * Returns a result for each request that the batch held, in order, whether it failed or not. Another call sends the
+   * requests that have not succeeded, and any new ones. If there are none, it sends the whole batch again, and logs a
+   * warning the first time that this repeats an increment. Adding a request begins a new batch, without the requests
+   * that succeed.
+   */
   async send(options?: CallOptions): Promise<BatchResult[]> {
     return this.sendWith(new BatchSender(this.scope.begin(options)));
   }
@@ -90,8 +115,23 @@ export class Batch {
     // Until an earlier call has ended, it is unknown which requests are left.
     while (this.sending) await sender.scope.deadline.bound(this.sending);
     if (!isRepetition) this.sent = [...this.items];
-    else if (this.items.length === 0) this.items = [...this.sent];
-    const results = sender.send([...this.items]).finally(() => {
+    else if (this.items.length === 0) this.repeatAll();
+    return this.track(sender, sender.send([...this.items]));
+  }
+
+  private repeatAll(): void {
+    this.items = [...this.sent];
+    const increment = this.items.find((item) => item.increments);
+    if (!increment || this.hasWarned) return;
+    this.hasWarned = true;
+    console.warn(
+      `coterie: send repeats an increment in the bucket '${increment.bucket.name}' that has succeeded, ` +
+        "so it can count again; use flush to send only what is pending",
+    );
+  }
+
+  private track(sender: BatchSender, call: Promise<BatchResult[]>): Promise<BatchResult[]> {
+    const results = call.finally(() => {
       this.items = this.items.filter((item) => !sender.hasSucceeded(item));
       this.readKeys = new Set(this.items.filter((item) => item.isRead).map((item) => item.id));
       this.sending = undefined;
@@ -115,8 +155,12 @@ export class Batch {
     if (isRead) this.readKeys.add(id);
     const isRepeatable = bucket.resends && !(fields?.overwrite || fields?.op === "update" || this.readKeys.has(id));
     const line = fields && json().encode({ ...bucket.keyFields(key), ...fields });
+    const isAdditive =
+      fields?.op === "update" &&
+      Object.entries(fields).every(([name, value]) => value === undefined || ADDITIVE_FIELDS.includes(name));
+    const counting = { increments: !!fields?.increment, hasRequestId: fields?.id !== undefined };
     this.hasAdditions = true;
-    this.items.push({ bucket, key, id, isRead, isRepeatable, line, base64: fields?.base64 });
+    this.items.push({ bucket, key, id, isRead, isRepeatable, isAdditive, ...counting, line, base64: fields?.base64 });
     return this;
   }
 }

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import {
   type Batch,
+  type BatchResult,
   type CallOptions,
   type ChangePage,
   Coterie,
@@ -173,6 +174,13 @@ async function requestForManyKeys(verb: string, key: string, words: string[]): P
       return runBatch([key, ...words].map((word) => word.split(":")));
     case "batch-again":
       return (await batch.send()).map(({ error }) => (error ? describe(error) : "ok")).join(", ") || "empty";
+    case "new-batch":
+      batch = client.batch();
+      return;
+    case "queue":
+      return queue([key, ...words].map((word) => word.split(":")));
+    case "flush":
+      return (await batch.flush()).map(outcomeOfFlush).join(", ") || "empty";
     case "range":
       return show(await collect(bucket.range(key, { pageSize: 2, reverse: second === "reverse" })));
     case "delete-prefix":
@@ -204,15 +212,25 @@ async function requestForManyKeys(verb: string, key: string, words: string[]): P
   }
 }
 
-async function runBatch(requests: string[][]): Promise<string> {
+function outcomeOfFlush({ error, pending, resent }: BatchResult): string {
+  if (!error) return resent ? "resent" : "ok";
+  return (pending ? "pending" : error.code) + (error.mayHaveApplied ? " unknown" : "");
+}
+
+function queue(requests: string[][]): void {
   const { lists, maps } = buckets("batch");
-  batch = client.batch();
   for (const [verb, key = "", ...value] of requests) {
     if (verb === "add" || verb === "overwrite") batch[verb](lists, key, value);
     else if (verb === "get" || verb === "delete") batch[verb](lists, key);
     else if (verb === "put") batch.put(lists, seen, value);
     else batch.update(maps, key, { increment: { n: 1 } }, { once: value.includes("once") });
   }
+}
+
+async function runBatch(requests: string[][]): Promise<string> {
+  const { lists } = buckets("batch");
+  batch = client.batch();
+  queue(requests);
   const outcomes = (await batch.send()).map((result, index) => {
     try {
       const entry = result.get(lists);
@@ -281,6 +299,8 @@ function startCall(verb: string, key: string, call: CallOptions): Promise<unknow
     case "batch":
       batch = client.batch().update(maps, key, { increment: { n: 1 } }, { once: true });
       return batch.sendOrFail(call);
+    case "flush":
+      return batch.flush(call);
     default:
       throw new Error(`unknown call: ${verb}`);
   }

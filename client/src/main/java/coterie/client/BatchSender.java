@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntConsumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,14 +45,18 @@ final class BatchSender {
     private final Coterie client;
     private final List<Item> items;
     private final Result[] results;
-    private final IntConsumer onSuccess;
+    private final BiConsumer<Integer, @Nullable CoterieException> listener;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     /**
-     * @param onSuccess receives the index of each item as soon as it has succeeded
+     * @param listener receives an item's index whenever its outcome changes, with null for a
+     *     success. A write that is in flight counts as failed, in case the batch is cancelled.
      */
-    BatchSender(Coterie client, List<Item> items, IntConsumer onSuccess) {
-        this.onSuccess = onSuccess;
+    BatchSender(
+            Coterie client,
+            List<Item> items,
+            BiConsumer<Integer, @Nullable CoterieException> listener) {
+        this.listener = listener;
         this.client = client;
         this.items = items;
         this.results = new Result[items.size()];
@@ -141,6 +145,11 @@ final class BatchSender {
                         attempt == 1 ? items.get(part.get(0)).target() : request.target(),
                         mode -> mayResend(mode, part),
                         tag);
+        CoterieException cancelled =
+                new CoterieException(0, "interrupted", "the batch was cancelled", true, null);
+        part.stream()
+                .filter(i -> !items.get(i).isRead())
+                .forEach(i -> listener.accept(i, cancelled));
         CompletableFuture<Response> sent = endWithBatch(partClient.send(request, plan));
         CompletableFuture<List<Integer>> recorded =
                 sent.handle((response, failure) ->
@@ -181,9 +190,7 @@ final class BatchSender {
     private void store(int i, Result result, boolean wasPartResent) {
         boolean wasResent = !items.get(i).isRead() && (wasPartResent || isUnknown(i));
         results[i] = wasResent ? result.afterResend() : result;
-        if (result.failure().isEmpty()) {
-            onSuccess.accept(i);
-        }
+        listener.accept(i, results[i].failure().orElse(null));
     }
 
     private boolean isUnknown(int i) {

@@ -21,7 +21,7 @@ public final class BlockingCoterie implements AutoCloseable {
     }
 
     /**
-     * Waits for any future of the client, such as that of a batch or a lock.
+     * Waits for any future of the client, such as that of a lock.
      *
      * @throws CoterieException if the request fails, or with the code {@code interrupted}; an
      *     exception of the application's own function is thrown as it is
@@ -65,6 +65,16 @@ public final class BlockingCoterie implements AutoCloseable {
     /** See {@link Coterie#strongBucket}. */
     public <T> BlockingStrongBucket<T> strongBucket(String name, Codec<T> codec) {
         return client.strongBucket(name, codec).blocking();
+    }
+
+    /** See {@link Coterie#batch}. Its methods take the {@code async()} of a blocking bucket. */
+    public Batch batch() {
+        return client.batch();
+    }
+
+    /** See {@link Batch#flush}. */
+    public List<Batch.Result> flush(Batch batch) {
+        return await(batch.flush());
     }
 
     /** See {@link Coterie#transact}. */

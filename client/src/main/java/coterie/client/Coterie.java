@@ -509,6 +509,10 @@ public final class Coterie implements AutoCloseable {
         }
     }
 
+    boolean allowsResends() {
+        return resends.areAllowed();
+    }
+
     boolean resendsWrites() {
         return attempts() > 1 && !dispatcher.nodes.routing().isPlain();
     }

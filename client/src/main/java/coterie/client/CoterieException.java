@@ -100,6 +100,12 @@ public final class CoterieException extends RuntimeException {
                         && !FailureText.isTlsMismatch(cause));
     }
 
+    /** Whether repeating the request is of no use. A partial write is already stored. */
+    boolean isRejection() {
+        return code.equals("partial")
+                || (status >= 300 && status < 500 && status != 408 && status != 429);
+    }
+
     /** Whether another owner holds the lock, or has held it meanwhile. */
     boolean isLockConflict() {
         return code.equals("locked") || code.equals("lost");

@@ -260,12 +260,10 @@ final class JavaDriver implements AutoCloseable {
     private @Nullable Object requestForManyKeys(String verb, String key, List<String> words) {
         return switch (verb) {
             case "batch" -> batch(Stream.concat(Stream.of(key), words.stream()).toList());
-            case "batch-again" -> {
-                List<Batch.Result> results = batch.send().join();
-                yield results.isEmpty()
-                        ? "empty"
-                        : commas(results.stream().map(result -> outcome("", result)));
-            }
+            case "batch-again" -> outcomes(batch.send().join(), result -> outcome("", result));
+            case "new-batch" -> batch = view.batch();
+            case "queue" -> queue(Stream.concat(Stream.of(key), words.stream()).toList());
+            case "flush" -> outcomes(view.blocking().flush(batch), JavaDriver::outcomeOfFlush);
             case "get-listed" ->
                     commas(lists.blocking().keys("").map(name -> see(lists.get(name).join())));
             case "range" -> range(lists::range, key, words);
@@ -349,13 +347,19 @@ final class JavaDriver implements AutoCloseable {
                 batch = view.batch().update(maps, key, map -> map.increment("n", 1).once());
                 yield batch.sendOrFail();
             }
+            case "flush" -> batch.flush();
             default -> throw new IllegalArgumentException(call);
         };
     }
 
-    /** Each request is "VERB:KEY" or "VERB:KEY:WORD". */
     private String batch(List<String> requests) {
         batch = view.batch();
+        Iterator<Batch.Result> results = queue(requests).send().join().iterator();
+        return commas(requests.stream().map(request -> outcome(request, results.next())));
+    }
+
+    /** Each request is "VERB:KEY" or "VERB:KEY:WORD". */
+    private Batch queue(List<String> requests) {
         for (String request : requests) {
             String[] parts = request.split(":", -1);
             batch =
@@ -375,8 +379,21 @@ final class JavaDriver implements AutoCloseable {
                         default -> throw new IllegalArgumentException(request);
                     };
         }
-        Iterator<Batch.Result> results = batch.send().join().iterator();
-        return commas(requests.stream().map(request -> outcome(request, results.next())));
+        return batch;
+    }
+
+    private static String outcomes(
+            List<Batch.Result> results, Function<Batch.Result, String> describe) {
+        return results.isEmpty() ? "empty" : commas(results.stream().map(describe));
+    }
+
+    private static String outcomeOfFlush(Batch.Result result) {
+        String success = result.resent() ? "resent" : "ok";
+        return result.failure()
+                .map(error ->
+                        (result.isPending() ? "pending" : error.code())
+                                + (error.mayHaveApplied() ? " unknown" : ""))
+                .orElse(success);
     }
 
     private String outcome(String request, Batch.Result result) {

@@ -4,11 +4,13 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cli.command.BuildVersion;
 import coterie.client.Coterie;
 import coterie.client.Request;
 import coterie.ring.await.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import java.io.IOException;
 import java.net.URLDecoder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -75,6 +77,8 @@ final class ScenarioClient implements AutoCloseable {
                     case "attempts" -> mocks.attempts();
                     case "request-ids" -> mocks.requestIds();
                     case "batches" -> mocks.batches();
+                    case "batch-ids" -> mocks.batchIds();
+                    case "agents" -> agents();
                     case "await" -> {
                         Await.until(
                                 "the mocks of " + language + " are " + words.get(1),
@@ -137,6 +141,13 @@ final class ScenarioClient implements AutoCloseable {
             check(step);
         }
         return "ok";
+    }
+
+    private String agents() throws IOException {
+        String version = BuildVersion.current();
+        return mocks.agents()
+                .replace("/" + version, "/VERSION")
+                .replace("/" + version.replace("-SNAPSHOT", ".dev0"), "/VERSION");
     }
 
     private String store(String[] words) {

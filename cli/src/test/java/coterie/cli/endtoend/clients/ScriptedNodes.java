@@ -59,6 +59,7 @@ final class ScriptedNodes {
     private final Deque<String> script;
     private final List<Received> requests = new ArrayList<>();
     private final List<String> used = new ArrayList<>();
+    private final Set<String> agents = new TreeSet<>();
     private final Map<String, String> health = new HashMap<>();
     private final Set<String> frozen = new HashSet<>();
     private final Map<String, Long> retryAtNanos = new HashMap<>();
@@ -120,6 +121,23 @@ final class ScriptedNodes {
         return describeWrites(", ", Received::keysOfBatch);
     }
 
+    /** Replaces each id with a letter. */
+    synchronized String batchIds() {
+        Map<String, String> letters = new HashMap<>(Map.of("none", "none"));
+        Function<String, String> letterOfLine =
+                line -> {
+                    String id = new JsonObject(line).getString("id", "none");
+                    letters.putIfAbsent(id, Character.toString('a' + letters.size() - 1));
+                    return letters.get(id);
+                };
+        return describeWrites(
+                ", ", write -> String.join(" ", write.body().lines().map(letterOfLine).toList()));
+    }
+
+    synchronized String agents() {
+        return String.join(" ", agents);
+    }
+
     private String describeWrites(String separator, Function<Received, String> describe) {
         return requests.stream()
                 .filter(Received::isWrite)
@@ -157,6 +175,7 @@ final class ScriptedNodes {
 
     private synchronized void handle(String node, HttpServerRequest request, String body) {
         String path = request.path();
+        agents.add(Objects.requireNonNullElse(request.getHeader("User-Agent"), "none"));
         if (frozen.contains(node)) {
             return;
         }
