@@ -38,10 +38,10 @@ final class PurgePass {
     private final PartitionId partition;
     private final PurgeForecast forecast;
     private final long startNanos;
+    private final DeclinedTombstones declined = new DeclinedTombstones();
     private @Nullable Key position;
     private boolean isScanned;
     private boolean hasMissedRows;
-    private boolean isDeclined;
     private int runningTurns;
 
     PurgePass(ShardContext shard, TombstoneCollector collector, PartitionId partition) {
@@ -74,11 +74,6 @@ final class PurgePass {
      * @param onNextTurn runs as soon as another turn may begin, unless this is the last
      */
     void takeTurn(Runnable onNextTurn, Runnable onDone) {
-        if (isDeclined) {
-            isScanned = true;
-            onDone.run();
-            return;
-        }
         runningTurns++;
         Key after = position;
         gather(
@@ -130,7 +125,7 @@ final class PurgePass {
             }
             position = row.key();
             long dueMillis = collector.dueMillis(row);
-            if (collector.canPurge(partition, row)) {
+            if (!declined.shouldSkip(row) && collector.canPurge(partition, row)) {
                 keys.add(row.key());
             } else if (dueMillis > shard.environment().wallMillis()) {
                 forecast.addWaiting(dueMillis);
@@ -184,8 +179,9 @@ final class PurgePass {
                             .map(PurgeLookup.Entry::indexed)
                             .filter(row -> !purged.contains(row.key()))
                             .forEach(row -> forecast.addBlocked(collector.dueMillis(row)));
-                    // The batch is a sample of the partition, so the others would be declined too.
-                    isDeclined |= purged.isEmpty() && 2 * batch.size() >= MAX_BATCH_TOMBSTONES;
+                    batch.stream()
+                            .map(PurgeLookup.Entry::indexed)
+                            .forEach(row -> declined.record(row, purged.contains(row.key())));
                     propose(after, remaining, onDone);
                 };
         new PurgeOperation(

@@ -138,7 +138,7 @@ class PurgeRateTest {
     }
 
     @Test
-    void passEndsEarlyIfAReplicaDeclinesAWholeBatch() {
+    void passSkipsTheRestOfACollectionThatAReplicaDeclines() {
         int count = 6_000;
         storeTombstones(collectionInFirstPartition(), count);
         String proposer = cluster.membership().ring().replicas(PartitionId.of(0)).first().value();
@@ -158,6 +158,33 @@ class PurgeRateTest {
                                 * PurgePass.MAX_BATCH_TOMBSTONES);
         assertThat(cluster.node(proposer).overdueMillis(ReclaimKind.TOMBSTONES))
                 .isGreaterThan(10_000);
+    }
+
+    @Test
+    void tombstonesBehindADeclinedCollectionAreProposedInTheSamePass() {
+        String collection = collectionInFirstPartition();
+        storeTombstones(collection, 3_000);
+        storeTombstones("spread", 1_000);
+        long collectionHash = Key.of(collection, "all/".getBytes(UTF_8)).hash();
+        Partitioner partitioner = cluster.membership().ring().partitioner();
+        List<Key> behind =
+                IntStream.range(0, 1_000)
+                        .mapToObj(i -> Key.of("spread", ("all/" + i).getBytes(UTF_8)))
+                        .filter(key -> partitioner.of(key).value() == 0)
+                        .filter(key -> Long.compareUnsigned(key.hash(), collectionHash) > 0)
+                        .toList();
+        String proposer = cluster.membership().ring().replicas(PartitionId.of(0)).first().value();
+
+        cluster.node(proposer).repair().startRound(_ -> {});
+        cluster.advanceMillis(15_000);
+
+        assertThat(behind).isNotEmpty();
+        assertThat(
+                        cluster.sentBy(proposer, CollectTombstones.class).stream()
+                                .flatMap(request -> request.tombstones().stream())
+                                .map(purge -> purge.expected().key())
+                                .filter(key -> key.bucket().equals("spread")))
+                .containsAll(behind);
     }
 
     @Test
