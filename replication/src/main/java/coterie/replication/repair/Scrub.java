@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * still unverified after an earlier failure. Rows without checksums get theirs after a pass has
  * found them consistent.
  *
+ * <p>Each pass begins with the registers. Their repair trusts the digests in the saved Merkle
+ * trees, so nothing else finds one that became corrupt while the node was stopped.
+ *
  * <p>While clients keep the shard busy, the scrub runs only fast enough for one pass a day. If the
  * store is larger than memory, it competes with clients for the disk and the page cache.
  */
@@ -39,8 +42,8 @@ public final class Scrub {
     static final long DAY_NANOS = 86_400_000_000_000L;
 
     /**
-     * The first pass starts soon, to find corruption from the node's downtime, but leaves time for
-     * other start-up work.
+     * The first pass checks the registers at once. It continues soon, to find corruption from the
+     * node's downtime, but leaves time for other start-up work.
      */
     static final long MAX_INITIAL_DELAY_NANOS = 60_000_000_000L;
 
@@ -99,24 +102,17 @@ public final class Scrub {
                                                 }));
     }
 
-    /** Schedules the first pass. */
+    /** Starts the first pass. */
     public void start() {
         long pauseNanos = shard.environment().random().nextLong(MAX_INITIAL_DELAY_NANOS);
         int partitions = shard.rings().readRing().partitioner().partitions();
         firstRecordKey = RowKeys.partition(PartitionId.of(Math.floorMod(pauseNanos, partitions)));
-        shard.environment()
-                .schedule(
-                        pauseNanos,
-                        () -> {
-                            if (currentPass == null) {
-                                new Pass(false).begin();
-                            }
-                        });
+        new Pass(false, pauseNanos).begin();
     }
 
     /** Replaces any running pass with one that only the background budget limits. */
     public void startUrgentPass() {
-        new Pass(true).begin();
+        new Pass(true, 0).begin();
     }
 
     private final class Pass {
@@ -126,8 +122,12 @@ public final class Scrub {
         private final Deque<ScrubScan> sections = new ArrayDeque<>();
         private long untracked;
 
-        Pass(boolean isUrgent) {
+        /** The wait before the first section that does not check registers. */
+        private long delayNanos;
+
+        Pass(boolean isUrgent, long delayNanos) {
             this.isUrgent = isUrgent;
+            this.delayNanos = delayNanos;
         }
 
         void begin() {
@@ -140,15 +140,18 @@ public final class Scrub {
                 // The comparison with the indexes follows pages in any order.
                 addAllTables(ScrubScan.Action.CHECK_PAGES);
             }
+            sections.add(new ScrubScan(ScrubScan.Action.CHECK_ROWS, ShardTable.REGISTERS));
             ScrubScan records = new ScrubScan(ScrubScan.Action.CHECK_ROWS, ShardTable.RECORDS);
             sections.add(records.continuedAt(firstRecordKey));
-            ShardTable.CHECKSUMMED.forEach(table ->
-                    sections.add(
-                            new ScrubScan(
-                                    ScrubScan.Action.CHECK_ROWS,
-                                    table,
-                                    new byte[1],
-                                    table == ShardTable.RECORDS ? firstRecordKey : null)));
+            ShardTable.CHECKSUMMED.stream()
+                    .filter(table -> table != ShardTable.REGISTERS)
+                    .forEach(table ->
+                            sections.add(
+                                    new ScrubScan(
+                                            ScrubScan.Action.CHECK_ROWS,
+                                            table,
+                                            new byte[1],
+                                            table == ShardTable.RECORDS ? firstRecordKey : null)));
             step();
         }
 
@@ -157,6 +160,11 @@ public final class Scrub {
         }
 
         private void step() {
+            if (delayNanos > 0 && sections.getFirst().table() != ShardTable.REGISTERS) {
+                schedule(delayNanos, this::step);
+                delayNanos = 0;
+                return;
+            }
             if (sections.isEmpty() && progress.isRunning()) {
                 finish();
             }
@@ -227,7 +235,7 @@ public final class Scrub {
             nextPass =
                     schedule(
                             untracked > 0 ? MAX_INITIAL_DELAY_NANOS : Math.max(0, untilDueNanos),
-                            () -> new Pass(false).begin());
+                            () -> new Pass(false, 0).begin());
         }
 
         private Environment.Timer schedule(long delayNanos, Runnable task) {
