@@ -1,6 +1,7 @@
 package coterie.http;
 
 import coterie.advice.WriteSample;
+import coterie.http.admin.BackupRoutes;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.MemberAddresses;
 import coterie.http.admin.NodeStatus;
@@ -44,6 +45,7 @@ public final class HttpApi {
                     RequestHeaders.OVERWRITE,
                     RequestHeaders.ATTEMPT,
                     RequestHeaders.OVERLAP,
+                    BackupRoutes.PREFER_HEADER,
                     RequestHeaders.SESSION,
                     StrongKeyHeaders.REQUEST_ID,
                     StrongKeyHeaders.FENCING_TOKEN,

@@ -364,6 +364,7 @@ final class RouteTable {
         routes.at("/v1/node/backups/{id}/prepare", on(POST, BACKUP, whenReady(backups::prepare)));
         routes.at("/v1/node/backups/{id}/pause", on(POST, BACKUP, whenReady(backups::pause)));
         routes.at("/v1/node/backups/{id}/resume", on(POST, BACKUP, backups::resume));
+        routes.at("/v1/node/backups/{id}/failure", on(GET, BACKUP, backups::failure));
         routes.at(
                 "/v1/node/buckets",
                 on(GET, ADMIN, whenReady(withoutQueryParameters(backups::buckets))));

@@ -50,6 +50,7 @@ import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
@@ -85,6 +86,9 @@ public final class ApiServer implements AutoCloseable {
 
     /** Runs between the two chunks of a backup. If null, backups fail. */
     public volatile @Nullable Runnable duringBackup;
+
+    /** Aborts a node backup after its first byte, unless it is preferred. */
+    public volatile @Nullable String backupAbortCause;
 
     /** The steps that cluster backups have taken. */
     public final BlockingQueue<String> backupSteps = new LinkedBlockingQueue<>();
@@ -382,23 +386,29 @@ public final class ApiServer implements AutoCloseable {
 
     private final class FakeBackupSource implements BackupSource {
         @Override
-        public void backUp(Target target) throws IOException {
+        public void backUp(Target target, boolean isPreferred) throws IOException {
             Runnable hook = duringBackup;
             if (hook == null) {
                 throw new IOException("the ring is changing");
             }
-            try (OutputStream out = target.open(() -> false)) {
+            AtomicBoolean hasBegun = new AtomicBoolean();
+            try (OutputStream out =
+                    target.open(() -> hasBegun.get() && !isPreferred ? backupAbortCause : null)) {
                 out.write(1);
                 out.flush();
+                hasBegun.set(true);
                 hook.run();
                 out.write(2);
             }
         }
 
         @Override
-        public PreparedBackup prepare(String id) {
+        public PreparedBackup prepare(String id, boolean isPreferred) {
             return new FakePreparedBackup(
-                    id, backupSteps, Objects.requireNonNullElse(duringBackup, () -> {}));
+                    id,
+                    isPreferred,
+                    backupSteps,
+                    Objects.requireNonNullElse(duringBackup, () -> {}));
         }
 
         @Override

@@ -5,12 +5,15 @@ import coterie.http.admin.PreparedBackup;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.BlockingQueue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records its steps as {@code "ID step"}. The pause of the id {@code late} has already ended when
- * it is resumed, and the id {@code blocking} asks to be aborted.
+ * it is resumed, and ids that begin with {@code blocking} ask to be aborted, unless they are
+ * preferred.
  */
-record FakePreparedBackup(String id, BlockingQueue<String> steps, Runnable duringDownload)
+record FakePreparedBackup(
+        String id, boolean isPreferred, BlockingQueue<String> steps, Runnable duringDownload)
         implements PreparedBackup {
 
     @Override
@@ -33,15 +36,15 @@ record FakePreparedBackup(String id, BlockingQueue<String> steps, Runnable durin
 
     @Override
     public void write(BackupSource.Target target) throws IOException {
-        try (OutputStream out = target.open(() -> false)) {
+        try (OutputStream out = target.open(() -> null)) {
             duringDownload.run();
             out.write('z');
         }
     }
 
     @Override
-    public boolean shouldAbort() {
-        return id.equals("blocking");
+    public @Nullable String abortCause() {
+        return id.startsWith("blocking") && !isPreferred ? "the disk is full" : null;
     }
 
     @Override

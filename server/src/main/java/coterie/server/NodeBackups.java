@@ -3,6 +3,7 @@ package coterie.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.consensus.Snapshot;
+import coterie.http.admin.BackupRoutes;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.PreparedBackup;
 import coterie.http.admin.RepairStatus;
@@ -43,17 +44,22 @@ record NodeBackups(
     /** Leaves a margin, so that a write that arrives as the pause begins takes less than 500 ms. */
     private static final Duration MAX_PAUSE = Duration.ofMillis(400);
 
+    private static final String REMEDIES =
+            ", choose a quieter time, or let the node reject writes instead with --prefer-backup ("
+                    + BackupRoutes.PREFER_HEADER
+                    + ": true)";
+
     @Override
-    public void backUp(Target target) throws IOException {
-        try (Backup backup = new Backup("")) {
+    public void backUp(Target target, boolean isPreferred) throws IOException {
+        try (Backup backup = new Backup("", isPreferred)) {
             backup.takeWithoutPause();
             backup.write(target);
         }
     }
 
     @Override
-    public PreparedBackup prepare(String id) throws IOException {
-        return new Backup(id);
+    public PreparedBackup prepare(String id, boolean isPreferred) throws IOException {
+        return new Backup(id, isPreferred);
     }
 
     @Override
@@ -77,10 +83,13 @@ record NodeBackups(
         private BackupFile.@Nullable Manifest manifest;
         private long rows;
 
-        Backup(String pauseId) throws IOException {
+        Backup(String pauseId, boolean isPreferred) throws IOException {
             this.pauseId = pauseId;
             requireSameRing();
             snapshot = storage.prepareSnapshot();
+            if (!isPreferred) {
+                snapshot.giveWayToWrites();
+            }
         }
 
         void takeWithoutPause() throws IOException {
@@ -177,12 +186,29 @@ record NodeBackups(
                     Objects.requireNonNull(manifest),
                     await(metadataLog),
                     snapshot,
-                    target.open(this::shouldAbort));
+                    target.open(this::abortCause));
         }
 
         @Override
-        public boolean shouldAbort() {
-            return !gate.isOpen() || snapshot.isBlockingShard();
+        public @Nullable String abortCause() {
+            if (!gate.isOpen()) {
+                return "the node is stopping";
+            }
+            return switch (snapshot.abort()) {
+                case null -> null;
+                case DISK_FULL ->
+                        "the node's disk is full, and writes need the space that the backup holds."
+                                + " Add disk space"
+                                + REMEDIES;
+                case MAP_FULL ->
+                        "a shard's file has reached its maximum size, and writes need the space"
+                                + " that the backup holds. Add a node"
+                                + REMEDIES;
+                case MAP_MUST_GROW ->
+                        "a shard has outgrown its memory map, which cannot grow during a backup."
+                                + " The next backup can reuse that space";
+                case SHARD_STOPPED -> "a shard has stopped after a disk error or corruption";
+            };
         }
 
         @Override

@@ -299,19 +299,24 @@ public final class ApiClient {
                 open(new Request("GET", target, headers, new byte[0]), 2, Duration.ofSeconds(50)));
     }
 
-    /** Streams the body of a large response. */
-    public InputStream download(String target) {
-        return withTimeout(LONGEST_TIMEOUT).stream("GET", target, Map.of(), new byte[0]);
+    /** Opens a large {@code 200} response, whose body is streamed. */
+    public Response download(String target, Map<String, String> headers) {
+        return withTimeout(LONGEST_TIMEOUT).openStream("GET", target, headers, new byte[0]);
     }
 
     /** The body of a {@code 200} response, as it arrives. */
     public InputStream stream(
             String method, String target, Map<String, String> headers, byte[] body) {
+        return openStream(method, target, headers, body).stream();
+    }
+
+    private Response openStream(
+            String method, String target, Map<String, String> headers, byte[] body) {
         Response response = open(new Request(method, target, headers, body), 1);
         if (response.status() != 200) {
             throw ProblemException.of(readResponse(response));
         }
-        return response.stream();
+        return response;
     }
 
     /**

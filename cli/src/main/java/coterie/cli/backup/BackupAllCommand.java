@@ -5,6 +5,7 @@ import coterie.cli.api.ProblemException;
 import coterie.cli.backup.ClusterSnapshot.FailedAttemptException;
 import coterie.cli.command.DurationConverter;
 import coterie.cli.command.Subcommand;
+import coterie.cli.options.BackupOptions;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.PlanText;
 import coterie.config.FileProblem;
@@ -47,6 +48,7 @@ public final class BackupAllCommand implements Subcommand {
     private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
+    @Mixin private final BackupOptions options = new BackupOptions();
 
     @Parameters(
             paramLabel = "LOCATION",
@@ -276,7 +278,8 @@ public final class BackupAllCommand implements Subcommand {
             BackupParticipants participants =
                     BackupParticipants.find(cluster, client.memberClients(api), allowsMissing);
             try (ClusterSnapshot snapshot =
-                    new ClusterSnapshot(participants.clients(), cluster.epoch())) {
+                    new ClusterSnapshot(
+                            participants.clients(), cluster.epoch(), options.headers())) {
                 System.err.println("paused writes for " + snapshot.take().toMillis() + " ms");
                 return new Download(participants, snapshot.download(directory));
             } catch (FailedAttemptException e) {

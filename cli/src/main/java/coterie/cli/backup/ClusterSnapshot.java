@@ -7,7 +7,6 @@ import coterie.cli.transfer.BackupDownload;
 import coterie.config.FileProblem;
 import coterie.http.admin.PreparedBackup.Status;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -42,6 +41,7 @@ final class ClusterSnapshot implements AutoCloseable {
     private final String id = UUID.randomUUID().toString();
     private final SortedMap<String, ApiClient> members;
     private final long epoch;
+    private final Map<String, String> headers;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private long rows;
     private boolean isDownloaded;
@@ -58,10 +58,12 @@ final class ClusterSnapshot implements AutoCloseable {
     /**
      * @param members a client for each participant, by its id
      * @param epoch the epoch in which these are the members
+     * @param headers the options of the backup
      */
-    ClusterSnapshot(SortedMap<String, ApiClient> members, long epoch) {
+    ClusterSnapshot(SortedMap<String, ApiClient> members, long epoch, Map<String, String> headers) {
         this.members = members;
         this.epoch = epoch;
+        this.headers = headers;
     }
 
     /** Returns about how long writes were paused. */
@@ -81,7 +83,7 @@ final class ClusterSnapshot implements AutoCloseable {
                 clients,
                 (member, client) -> {
                     Status status =
-                            client.request("POST", path() + "/" + name, Map.of(), null)
+                            client.request("POST", path() + "/" + name, headers, null)
                                     .as(Status.class);
                     if (!member.equals(status.node()) || status.epoch() != epoch) {
                         throw new ProblemException(
@@ -103,8 +105,7 @@ final class ClusterSnapshot implements AutoCloseable {
             List<Path> files =
                     onAll(
                             members,
-                            (member, client) ->
-                                    download(client, directory.resolve(member + ".zip"), progress));
+                            (member, client) -> download(member, client, directory, progress));
             isDownloaded = true;
             return files;
         } catch (UncheckedIOException e) {
@@ -112,10 +113,11 @@ final class ClusterSnapshot implements AutoCloseable {
         }
     }
 
-    private Path download(ApiClient client, Path file, Progress progress) {
+    private Path download(String member, ApiClient client, Path directory, Progress progress) {
+        Path file = directory.resolve(member + ".zip");
         try (OutputStream out = new WorkFileOutput(file);
-                InputStream in = client.download(path());
-                BackupDownload download = new BackupDownload(in, out)) {
+                BackupDownload download =
+                        new BackupDownload(member, client, path(), headers, out)) {
             var _ = download.copyAndVerify(() -> progress.add(1));
             return file;
         } catch (IOException e) {

@@ -3,6 +3,7 @@ package coterie.cli.transfer;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
+import coterie.cli.options.BackupOptions;
 import coterie.cli.options.ClientOptions;
 import coterie.config.FileProblem;
 import coterie.server.BackupFile;
@@ -30,6 +31,7 @@ import picocli.CommandLine.Parameters;
 public final class BackupCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
+    @Mixin private final BackupOptions options = new BackupOptions();
 
     @Parameters(
             paramLabel = "FILE",
@@ -87,7 +89,8 @@ public final class BackupCommand implements Subcommand {
     /** Verifies the backup while it is copied, and returns its description. */
     private String download(OutputStream out) throws IOException {
         try (BackupDownload download =
-                new BackupDownload(client.client().download("/v1/node/backup"), out)) {
+                new BackupDownload(
+                        "the node", client.client(), "/v1/node/backup", options.headers(), out)) {
             BackupFile.Manifest manifest = download.copyAndVerify(() -> {});
             return manifest.node()
                     + " at "

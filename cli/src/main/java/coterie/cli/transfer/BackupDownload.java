@@ -1,11 +1,19 @@
 package coterie.cli.transfer;
 
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.options.BackupOptions;
 import coterie.cli.output.StandardOutput;
+import coterie.client.Response;
+import coterie.http.admin.BackupRoutes;
 import coterie.server.BackupFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Copies the backup that a node sends to another stream, and verifies it on the way. */
 public final class BackupDownload extends InputStream {
@@ -18,14 +26,39 @@ public final class BackupDownload extends InputStream {
 
     private static final int END_SIGNATURE = 0x504b0506;
 
+    private final ApiClient node;
+
+    /** Null before 0.9.0. */
+    private final @Nullable String id;
+
     private final InputStream in;
     private final OutputStream out;
     private final byte[] tail = new byte[END_RECORD_BYTES];
     private long count;
 
-    public BackupDownload(InputStream in, OutputStream out) {
-        this.in = in;
+    /**
+     * Starts the download.
+     *
+     * @param name the node, for messages
+     * @param headers see {@link BackupOptions#headers}
+     */
+    public BackupDownload(
+            String name,
+            ApiClient node,
+            String path,
+            Map<String, String> headers,
+            OutputStream out) {
+        Response response = node.download(path, headers);
+        this.node = node;
+        this.id = response.header(BackupRoutes.ID_HEADER);
+        this.in = response.stream();
         this.out = out;
+        if (id == null && headers.containsKey(BackupRoutes.PREFER_HEADER)) {
+            System.err.println(
+                    "coterie: warning: "
+                            + name
+                            + " runs a version before 0.9.0, which ignores --prefer-backup");
+        }
     }
 
     @Override
@@ -40,11 +73,7 @@ public final class BackupDownload extends InputStream {
         try {
             read = in.read(bytes, from, length);
         } catch (IOException e) {
-            throw new IOException(
-                    e.getMessage()
-                            + "; a node aborts a backup if it stops, needs the disk space, or"
-                            + " its client reads too slowly",
-                    e);
+            throw new IOException(explain(e), e);
         }
         if (read > 0) {
             out.write(bytes, from, read);
@@ -60,6 +89,25 @@ public final class BackupDownload extends InputStream {
                     END_RECORD_BYTES - kept);
         }
         return read;
+    }
+
+    /** Asks the node why the response was cut off. */
+    private String explain(IOException e) {
+        if (id == null) {
+            return e.getMessage()
+                    + "; a node aborts a backup if it stops, needs the disk space, or its client"
+                    + " reads too slowly. Before 0.9.0, it does not say which";
+        }
+        try {
+            ApiClient.ApiResponse failure = node.get("/v1/node/backups/" + id + "/failure");
+            return failure.status() == 404
+                    ? e.getMessage() + "; the node knows no cause, so check the network and its log"
+                    : failure.as(BackupRoutes.Failure.class).reason();
+        } catch (UnreachableException _) {
+            return e.getMessage() + "; the node has stopped, or is unreachable";
+        } catch (ProblemException problem) {
+            return e.getMessage() + "; the node now responds with " + problem.getMessage();
+        }
     }
 
     /**

@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import coterie.cli.api.ApiClient;
 import coterie.cli.backup.ClusterSnapshot.FailedAttemptException;
+import coterie.http.admin.BackupRoutes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -38,6 +39,9 @@ class ClusterSnapshotTest {
 
     private final Map<String, Reply> replies = new ConcurrentHashMap<>();
 
+    /** n3 then acts like a node before 0.9.0. */
+    private volatile boolean cutsDownloads;
+
     private record Reply(int status, String body) {
         static final Reply CONFLICT = new Reply(409, "{}");
 
@@ -65,6 +69,20 @@ class ClusterSnapshotTest {
         String request =
                 member + " " + (method.equals("POST") ? path.replaceFirst(".*/", "") : method);
         requests.add(request);
+        if (exchange.getRequestHeaders().containsKey(BackupRoutes.PREFER_HEADER)) {
+            requests.add(request + " preferred");
+        }
+        if (request.endsWith("GET") && path.endsWith("/failure")) {
+            request = member + " failure";
+        } else if (request.endsWith("GET") && cutsDownloads) {
+            if (!member.equals("n3")) {
+                exchange.getResponseHeaders().set(BackupRoutes.ID_HEADER, "id");
+            }
+            exchange.sendResponseHeaders(200, 100);
+            exchange.getResponseBody().write('P');
+            exchange.getResponseBody().flush();
+            throw new IOException("closes the connection");
+        }
         Reply reply = replies.getOrDefault(request, Reply.of(member, EPOCH));
         exchange.sendResponseHeaders(reply.status(), 0);
         exchange.getResponseBody().write(reply.body().getBytes(UTF_8));
@@ -77,7 +95,7 @@ class ClusterSnapshotTest {
     }
 
     private void assertAttemptFails(String... messageParts) {
-        try (ClusterSnapshot snapshot = new ClusterSnapshot(members, EPOCH)) {
+        try (ClusterSnapshot snapshot = new ClusterSnapshot(members, EPOCH, Map.of())) {
             assertThatThrownBy(snapshot::take)
                     .isInstanceOf(FailedAttemptException.class)
                     .hasMessageContainingAll(messageParts);
@@ -118,8 +136,27 @@ class ClusterSnapshotTest {
     }
 
     @Test
+    void everyMemberLearnsOfThePreferenceAndIsAskedWhyItsDownloadEnded(@TempDir Path directory)
+            throws FailedAttemptException {
+        cutsDownloads = true;
+        replies.put("n1 failure", new Reply(200, "{\"id\":\"id\",\"reason\":\"its cause\"}"));
+        replies.put("n2 failure", new Reply(404, "{}"));
+
+        try (ClusterSnapshot snapshot =
+                new ClusterSnapshot(members, EPOCH, Map.of(BackupRoutes.PREFER_HEADER, "true"))) {
+            var _ = snapshot.take();
+            assertThatThrownBy(() -> snapshot.download(directory))
+                    .isInstanceOf(FailedAttemptException.class)
+                    .hasMessageMatching(
+                            "n1: .*its cause; n2: .*knows no cause.*; n3: .*Before 0.9.0.*");
+        }
+        assertThat(requests)
+                .contains("n1 prepare preferred", "n2 prepare preferred", "n3 prepare preferred");
+    }
+
+    @Test
     void brokenDownloadIsRetriedButAFullDiskIsNot(@TempDir Path directory) throws IOException {
-        try (ClusterSnapshot snapshot = new ClusterSnapshot(members, EPOCH)) {
+        try (ClusterSnapshot snapshot = new ClusterSnapshot(members, EPOCH, Map.of())) {
             assertThatThrownBy(() -> snapshot.download(directory))
                     .isInstanceOf(FailedAttemptException.class)
                     .hasMessageContainingAll("n1", "not a complete backup");

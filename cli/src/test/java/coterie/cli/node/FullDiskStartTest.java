@@ -1,16 +1,23 @@
 package coterie.cli.node;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.RandomText;
+import coterie.http.admin.BackupRoutes;
+import coterie.ring.await.Await;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -130,6 +137,43 @@ class FullDiskStartTest {
         }
         fillRemainingSpace(disk().resolve("another-program"));
         assertServes(written);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void backupThatFillsTheDiskGivesWayToWritesUnlessItIsPreferred(boolean isPreferred) {
+        try (NodeUnderTest node = serve()) {
+            assertThat(node.nextLine()).startsWith("ready ");
+            ApiClient api = new ApiClient("http://127.0.0.1:" + ports.getLast());
+            Map<String, String> headers =
+                    Map.of(BackupRoutes.PREFER_HEADER, String.valueOf(isPreferred));
+            String[] path = new String[1];
+            Await.until(
+                    "the node holds a snapshot",
+                    () -> {
+                        path[0] = "/v1/node/backups/" + UUID.randomUUID();
+                        return Stream.of("/prepare", "/pause", "/resume")
+                                .map(step -> api.request("POST", path[0] + step, headers, null))
+                                .allMatch(response -> response.status() == 200);
+                    });
+
+            // Only flushes make the file grow, and they merge the writes of a key.
+            byte[] value = RandomText.of(VALUE_BYTES).getBytes(UTF_8);
+            Map<String, String> overwrite = Map.of("Coterie-Overwrite", "true");
+            int status = 204;
+            for (int i = 0; i < 200 && status == 204; i++) {
+                status = api.request("PUT", "/v1/kv/b/k" + i % 10, overwrite, value).status();
+            }
+
+            assertThat(status).isEqualTo(isPreferred ? 507 : 204);
+            ApiClient.ApiResponse download = api.get(path[0]);
+            assertThat(download.status()).isEqualTo(isPreferred ? 200 : 409);
+            if (!isPreferred) {
+                assertThat(new String(download.body(), UTF_8))
+                        .contains("the node's disk is full", "--prefer-backup");
+            }
+            runCommand("put", "b", "after", "v").assertSuccess();
+        }
     }
 
     private int fillAndStop(boolean gracefully) {

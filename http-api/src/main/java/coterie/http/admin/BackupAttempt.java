@@ -72,8 +72,12 @@ final class BackupAttempt {
             while (request == null && !isCancelled) {
                 TimeUnit.NANOSECONDS.timedWait(
                         this, Math.min(POLL_NANOS, deadline - System.nanoTime()));
-                if (request == null
-                        && (System.nanoTime() - deadline >= 0 || backup.shouldAbort())) {
+                String abortCause = backup.abortCause();
+                if (abortCause != null) {
+                    isCancelled = true;
+                    throw new BackupAbortedException(abortCause);
+                }
+                if (request == null && System.nanoTime() - deadline >= 0) {
                     isCancelled = true;
                 }
             }

@@ -7,12 +7,14 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** A response body as a stream that blocks the writing thread until each chunk has been sent. */
 final class BackupResponseStream extends OutputStream {
@@ -20,11 +22,13 @@ final class BackupResponseStream extends OutputStream {
     private static final long POLL_MILLIS = 100;
 
     private final HttpExchange exchange;
-    private final BooleanSupplier shouldAbort;
+    private final String id;
+    private final Supplier<@Nullable String> abortCause;
 
-    BackupResponseStream(HttpExchange exchange, BooleanSupplier shouldAbort) {
+    BackupResponseStream(HttpExchange exchange, String id, Supplier<@Nullable String> abortCause) {
         this.exchange = exchange;
-        this.shouldAbort = shouldAbort;
+        this.id = id;
+        this.abortCause = abortCause;
     }
 
     @Override
@@ -37,9 +41,14 @@ final class BackupResponseStream extends OutputStream {
         Buffer chunk = Buffer.buffer(length).appendBytes(bytes, from, length);
         BlockingQueue<Boolean> sendResult = new ArrayBlockingQueue<>(1);
         exchange.runOnEventLoop(() -> send(chunk, sendResult));
-        long deadline = System.nanoTime() + exchange.client().slowTimeout().toNanos();
+        Duration timeout = exchange.client().slowTimeout();
+        long deadline = System.nanoTime() + timeout.toNanos();
         try {
-            while (!shouldAbort.getAsBoolean() && System.nanoTime() - deadline < 0) {
+            while (System.nanoTime() - deadline < 0) {
+                String cause = abortCause.get();
+                if (cause != null) {
+                    throw new BackupAbortedException(cause);
+                }
                 Boolean wasSent = sendResult.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
                 if (Objects.equals(wasSent, true)) {
                     return;
@@ -50,9 +59,11 @@ final class BackupResponseStream extends OutputStream {
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
+            throw new BackupAbortedException("the node is stopping");
         }
-        throw new IOException(
-                "the backup was aborted: its client is too slow, or the node is stopping or needs the disk space");
+        throw new BackupAbortedException(
+                "its client read less than %s KiB in %s s"
+                        .formatted(HttpExchange.CHUNK_BYTES >> 10, timeout.toSeconds()));
     }
 
     private void send(Buffer chunk, Queue<Boolean> sendResult) {
@@ -66,7 +77,9 @@ final class BackupResponseStream extends OutputStream {
             return;
         }
         if (!response.headWritten()) {
-            exchange.header(HttpHeaders.CONTENT_TYPE, "application/zip").prepareHeaders(200);
+            exchange.header(HttpHeaders.CONTENT_TYPE, "application/zip")
+                    .header(BackupRoutes.ID_HEADER, id)
+                    .prepareHeaders(200);
             response.setChunked(true);
         }
         response.write(chunk).onComplete(sent -> sendResult.add(sent.succeeded()));

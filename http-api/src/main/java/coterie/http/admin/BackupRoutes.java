@@ -1,6 +1,7 @@
 package coterie.http.admin;
 
 import coterie.http.admin.BackupAttempt.Step;
+import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
@@ -11,7 +12,9 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -20,6 +23,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Handles {@code /v1/node/backup} and related endpoints. Requests that read storage run one at a
@@ -27,6 +32,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BackupRoutes {
 
+    /** A header, because older nodes ignore it, while they would reject a query parameter. */
+    public static final String PREFER_HEADER = "Coterie-Prefer-Backup";
+
+    /** Names a download, so that its client can ask why it was cut off. */
+    public static final String ID_HEADER = "Coterie-Backup-Id";
+
+    private static final Logger LOG = LoggerFactory.getLogger(BackupRoutes.class);
     private static final String ATTEMPTS_PATH = "/v1/node/backups/";
     private static final Pattern ATTEMPT_ID = Pattern.compile("[A-Za-z0-9-]{1,64}");
 
@@ -36,6 +48,10 @@ public final class BackupRoutes {
     private final BackupSource source;
     private final Semaphore storagePermit = new Semaphore(1);
     private volatile @Nullable BackupAttempt latestAttempt;
+    private volatile @Nullable Failure latestFailure;
+
+    /** Why a backup has failed. */
+    public record Failure(String id, String reason) {}
 
     public BackupRoutes(BackupSource source, Meters meters) {
         this.source = source;
@@ -59,13 +75,44 @@ public final class BackupRoutes {
     }
 
     public void backup(HttpExchange exchange) {
+        boolean isPreferred = isPreferred(exchange);
+        String id = UUID.randomUUID().toString();
         runExclusively(
                 exchange,
                 () -> {
-                    source.backUp(targetOf(exchange));
+                    try {
+                        source.backUp(targetOf(exchange, id), isPreferred);
+                    } catch (IOException e) {
+                        recordFailure(id, e);
+                        throw e;
+                    }
                     source.recordCompletion();
                     return () -> finishDownload(exchange);
                 });
+    }
+
+    private static boolean isPreferred(HttpExchange exchange) {
+        return Objects.equals(HeaderValues.parseBoolean(exchange.headers(), PREFER_HEADER), true);
+    }
+
+    private void recordFailure(String id, IOException e) {
+        latestFailure = new Failure(id, String.valueOf(e.getMessage()));
+        if (e instanceof BackupAbortedException) {
+            LOG.warn("{}", e.getMessage());
+        }
+    }
+
+    /** A download that has begun can only be cut off, so its client asks here for the cause. */
+    public void failure(HttpExchange exchange, RequestTarget target) {
+        String id = attemptId(target);
+        Failure failure = latestFailure;
+        if (failure == null || !failure.id().equals(id)) {
+            throw new RequestRejectedException(
+                    Problem.of(
+                            ProblemCode.NOT_FOUND,
+                            "the backup " + id + " is not the latest that failed on this node"));
+        }
+        exchange.sendJson(200, failure);
     }
 
     /** Only its command knows whether a cluster backup was merged and stored. */
@@ -73,10 +120,11 @@ public final class BackupRoutes {
         exchange.runBlocking(Executors.callable(source::recordCompletion, 204), exchange::end);
     }
 
-    private static BackupSource.Target targetOf(HttpExchange exchange) {
-        return shouldAbort ->
+    private static BackupSource.Target targetOf(HttpExchange exchange, String id) {
+        return abortCause ->
                 new BufferedOutputStream(
-                        new BackupResponseStream(exchange, shouldAbort), HttpExchange.CHUNK_BYTES);
+                        new BackupResponseStream(exchange, id, abortCause),
+                        HttpExchange.CHUNK_BYTES);
     }
 
     private static void finishDownload(HttpExchange exchange) {
@@ -104,6 +152,7 @@ public final class BackupRoutes {
     /** Starts an attempt. It replaces an earlier one, whose command may have died. */
     public synchronized void prepare(HttpExchange exchange, RequestTarget target) {
         String id = attemptId(target);
+        boolean isPreferred = isPreferred(exchange);
         BackupAttempt previous = latestAttempt;
         if (previous != null && previous.id().equals(id)) {
             throw conflict("the backup " + id + " has already been prepared");
@@ -113,17 +162,20 @@ public final class BackupRoutes {
         }
         BackupAttempt attempt = new BackupAttempt(id, exchange, BackupAttempt.IDLE_TIMEOUT);
         latestAttempt = attempt;
-        startThread(() -> run(attempt));
+        startThread(() -> run(attempt, isPreferred));
     }
 
-    private void run(BackupAttempt attempt) {
+    private void run(BackupAttempt attempt, boolean isPreferred) {
         Consumer<HttpExchange> respond = BackupRoutes::finishDownload;
         try {
             if (!storagePermit.tryAcquire(RELEASE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
                 throw inProgress();
             }
-            try (PreparedBackup backup = source.prepare(attempt.id())) {
-                backup.write(targetOf(attempt.takeSnapshot(backup)));
+            try (PreparedBackup backup = source.prepare(attempt.id(), isPreferred)) {
+                backup.write(targetOf(attempt.takeSnapshot(backup), attempt.id()));
+            } catch (IOException e) {
+                recordFailure(attempt.id(), e);
+                throw e;
             } finally {
                 storagePermit.release();
             }
@@ -153,6 +205,10 @@ public final class BackupRoutes {
         String id = attemptId(target);
         BackupAttempt attempt = latestAttempt;
         if (attempt == null || !attempt.id().equals(id) || !attempt.offer(step, exchange)) {
+            Failure failure = latestFailure;
+            if (failure != null && failure.id().equals(id)) {
+                throw conflict(failure.reason());
+            }
             throw conflict(
                     "the backup %s is unknown, was cancelled, or does not expect a %s now"
                             .formatted(id, step.name().toLowerCase(Locale.ROOT)));
@@ -195,8 +251,9 @@ public final class BackupRoutes {
      */
     private static void onFailure(
             HttpExchange exchange, Exception e, Function<String, Problem> problem) {
-        if (e instanceof IOException
-                && (exchange.isDone() || !exchange.request().response().headWritten())) {
+        if (e instanceof BackupAbortedException
+                || (e instanceof IOException
+                        && (exchange.isDone() || !exchange.request().response().headWritten()))) {
             exchange.sendProblem(problem.apply(String.valueOf(e.getMessage())));
         } else {
             exchange.handleFailure(e);

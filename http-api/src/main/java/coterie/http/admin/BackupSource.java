@@ -3,7 +3,7 @@ package coterie.http.admin;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.SortedSet;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,10 +16,10 @@ public interface BackupSource {
     interface Target {
 
         /**
-         * Opens the stream when the backup starts. Once {@code shouldAbort} is true, the stream
+         * Opens the stream when the backup starts. Once {@code abortCause} returns one, the stream
          * must fail promptly, even during a blocked write.
          */
-        OutputStream open(BooleanSupplier shouldAbort);
+        OutputStream open(Supplier<@Nullable String> abortCause);
     }
 
     /**
@@ -47,14 +47,18 @@ public interface BackupSource {
     record Buckets(
             SortedSet<String> ordinary, SortedSet<String> strong, SortedSet<String> configured) {}
 
-    void backUp(Target target) throws IOException;
+    /**
+     * @param isPreferred whether the backup continues when writes need its disk space
+     */
+    void backUp(Target target, boolean isPreferred) throws IOException;
 
     /**
      * Starts this node's part of a cluster backup.
      *
      * @param id the attempt, which is the same on all nodes
+     * @param isPreferred see {@link #backUp}
      */
-    PreparedBackup prepare(String id) throws IOException;
+    PreparedBackup prepare(String id, boolean isPreferred) throws IOException;
 
     /** Records that a backup with this node's data has just completed. It blocks. */
     void recordCompletion();

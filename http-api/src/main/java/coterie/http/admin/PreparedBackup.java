@@ -1,6 +1,7 @@
 package coterie.http.admin;
 
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One node's part of a cluster backup. One thread calls the methods, in the order in which they are
@@ -27,8 +28,8 @@ public interface PreparedBackup extends AutoCloseable {
 
     void write(BackupSource.Target target) throws IOException;
 
-    /** Whether the node is stopping, or needs the resources that the snapshot holds. */
-    boolean shouldAbort();
+    /** Why the node needs the snapshot to be released now, or null. */
+    @Nullable String abortCause();
 
     /** Releases the snapshot, and ends the pause. */
     @Override

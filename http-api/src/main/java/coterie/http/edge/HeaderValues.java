@@ -57,6 +57,15 @@ public final class HeaderValues {
         return text.toLowerCase(Locale.ROOT);
     }
 
+    /** Returns null if the header is absent. */
+    public static @Nullable Boolean parseBoolean(MultiMap headers, CharSequence name) {
+        String text = singleValue(headers, name);
+        if (text != null && !text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
+            throw invalidValue(name, text, "true or false");
+        }
+        return text == null ? null : Boolean.valueOf(text);
+    }
+
     /** Parses a decimal integer, saturating at {@link #SATURATED_VALUE}. */
     public static int parseInt(CharSequence header, String text, String allowed) {
         boolean negative = text.startsWith("-");

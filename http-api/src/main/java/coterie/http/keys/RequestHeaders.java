@@ -85,7 +85,7 @@ public record RequestHeaders(
                         requiredReplicas,
                         kind,
                         r,
-                        parseBoolean(headers, OVERWRITE),
+                        HeaderValues.parseBoolean(headers, OVERWRITE),
                         parseAttempt(HeaderValues.singleValue(headers, ATTEMPT))));
     }
 
@@ -119,14 +119,6 @@ public record RequestHeaders(
     private RequestHeaders with(WriteOptions options) {
         return new RequestHeaders(
                 n, requiredReplicas, kind, context, timeoutNanos, overlaps, options);
-    }
-
-    private static @Nullable Boolean parseBoolean(MultiMap headers, CharSequence name) {
-        String text = HeaderValues.singleValue(headers, name);
-        if (text != null && !text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
-            throw HeaderValues.invalidValue(name, text, "true or false");
-        }
-        return text == null ? null : Boolean.valueOf(text);
     }
 
     /** Marks the response to a request that succeeded with fewer replicas than it should cover. */
@@ -175,7 +167,8 @@ public record RequestHeaders(
                         parseQuorumKind(HeaderValues.singleValue(headers, QUORUM)),
                         HeaderValues.singleValue(headers, CONTEXT),
                         HeaderValues.timeoutNanos(headers),
-                        Objects.requireNonNullElse(parseBoolean(headers, OVERLAP), false));
+                        Objects.requireNonNullElse(
+                                HeaderValues.parseBoolean(headers, OVERLAP), false));
         return isSession ? options.withSessionQuorum(kind, properties, members) : options;
     }
 

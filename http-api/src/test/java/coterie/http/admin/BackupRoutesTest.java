@@ -1,18 +1,27 @@
 package coterie.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.await.Await;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** The steps of a cluster backup on one node. */
 class BackupRoutesTest {
+
+    private static final String PREFER = BackupRoutes.PREFER_HEADER + ": true";
 
     @AutoClose private final ApiServer api = new ApiServer(3);
 
@@ -78,6 +87,58 @@ class BackupRoutesTest {
         succeed("blocking/prepare");
 
         assertNextSteps("a close", "b pause", "b close", "blocking close");
+    }
+
+    private RawClient.Response failureOf(String id) {
+        return api.request("GET", "/v1/node/backups/" + id + "/failure");
+    }
+
+    @Test
+    void abortedAttemptNamesItsCauseAndAPreferredOneContinues() {
+        succeed("blocking/prepare");
+        Await.until("the attempt has failed", () -> failureOf("blocking").status() == 200);
+
+        assertThat(post("blocking/pause").text()).contains("aborted: the disk is full");
+        assertThat(failureOf("other").status()).isEqualTo(404);
+
+        assertThat(api.request("POST", "/v1/node/backups/blocking-2/prepare", PREFER).status())
+                .isEqualTo(200);
+        succeed("blocking-2/pause", "blocking-2/resume");
+        RawClient.Response download = api.request("GET", "/v1/node/backups/blocking-2");
+        assertThat(download.status()).isEqualTo(200);
+        assertThat(download.header(BackupRoutes.ID_HEADER)).isEqualTo("blocking-2");
+    }
+
+    @Test
+    void clientOfADownloadThatWasCutOffCanAskForTheCause() throws Exception {
+        CompletableFuture<Boolean> hasHeaders = new CompletableFuture<>();
+        api.duringBackup = hasHeaders::join;
+        api.backupAbortCause = "the disk is full";
+        URI uri = URI.create("http://127.0.0.1:" + api.port() + "/v1/node/backup");
+        try (HttpClient client = HttpClient.newHttpClient()) {
+            HttpResponse<InputStream> response =
+                    client.send(
+                            HttpRequest.newBuilder(uri)
+                                    .version(HttpClient.Version.HTTP_1_1)
+                                    .build(),
+                            HttpResponse.BodyHandlers.ofInputStream());
+            hasHeaders.complete(true);
+
+            assertThatIOException().isThrownBy(response.body()::readAllBytes);
+            String id = response.headers().firstValue(BackupRoutes.ID_HEADER).orElseThrow();
+            assertThat(failureOf(id).json().path("reason").asText())
+                    .isEqualTo("the backup was aborted: the disk is full");
+        }
+        assertThat(api.request("GET", "/v1/node/backup", PREFER).status()).isEqualTo(200);
+    }
+
+    @Test
+    void invalidPreferenceIsRejectedByName() {
+        RawClient.Response response =
+                api.request("GET", "/v1/node/backup", BackupRoutes.PREFER_HEADER + ": yes");
+
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.text()).contains("Coterie-Prefer-Backup", "'yes'", "true or false");
     }
 
     @Test

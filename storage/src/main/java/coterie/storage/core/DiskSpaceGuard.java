@@ -9,12 +9,21 @@ import java.io.IOException;
  * <p>There is space if the file can grow within both the disk and the maximum map size, or if it
  * has free pages. Ordinary writes never use the reserve. A delete that finds too little space
  * releases the reserve file, and ordinary writes are then rejected until the reserve can be
- * recreated.
+ * recreated. Free pages that a backup holds do not count.
  */
 final class DiskSpaceGuard {
 
     /** The space required in addition to a batch's size, for LMDB's own bookkeeping pages. */
     static final long HEADROOM_BYTES = 2L << 20;
+
+    /**
+     * What a backup and the growth of the log leave of the disk. Once one shard's file has taken
+     * the rest, the other shards still find their headroom, and can grow a little.
+     */
+    private static final long SHARED_BYTES = 2 * HEADROOM_BYTES;
+
+    /** During a backup, each row can cost a leaf of its table, of an index and of the checksums. */
+    private static final long PINNED_BYTES_PER_ROW = 3L * Tables.PAGE_BYTES;
 
     /**
      * The assumed ratio of disk usage to value size, which allows for copied B+ tree pages and
@@ -62,6 +71,69 @@ final class DiskSpaceGuard {
         } catch (IOException e) {
             full = true;
             return false;
+        }
+    }
+
+    /**
+     * Whether a backup is running, and this unflushed data may not fit into the shard's share of
+     * the disk. All files grow at once during a backup, so no shard may count on the whole disk.
+     */
+    boolean isShortDuringBackup(long bytes, long rows) {
+        BackupHold backup = tables.backupHold();
+        long neededBytes = requiredBytes(bytes) + rows * PINNED_BYTES_PER_ROW;
+        return backup != null && !fitsDuringBackup(neededBytes, backup.shardCount());
+    }
+
+    /** Offers a running backup to give way, if a batch does not fit beside it. */
+    void abortBackupIfNeeded(long batchBytes) {
+        if (!fitsDuringBackup(requiredBytes(batchBytes), 1)) {
+            boolean _ = abortBackup(requiredBytes(batchBytes));
+        }
+    }
+
+    /** Returns whether a backup has released its pages, because a commit found no space. */
+    boolean abortBackupAfter(IOException commitError) {
+        return tables.backupHold() != null
+                && isDiskFullError(commitError)
+                && abortBackup(HEADROOM_BYTES);
+    }
+
+    private boolean fitsDuringBackup(long neededBytes, int shares) {
+        long growthBytes = Math.min(diskShareBytes(neededBytes, shares), mapGrowthBytes());
+        return Math.max(0, growthBytes) + freePageBytes() >= neededBytes;
+    }
+
+    private long diskShareBytes(long neededBytes, int shares) {
+        long spareBytes = usableBytesOrZero(neededBytes) - SHARED_BYTES;
+        return HEADROOM_BYTES + Math.min(spareBytes, spareBytes / shares);
+    }
+
+    private long mapGrowthBytes() {
+        return mapMaxBytes - space.reserveBytes() - tables.endBytes();
+    }
+
+    /** Without the reserve, writes are rejected whatever a backup releases. */
+    private boolean abortBackup(long neededBytes) {
+        BackupHold backup = tables.backupHold();
+        return backup != null
+                && space.hasReserve()
+                && backup.onOutOfSpace(
+                        mapGrowthBytes() < diskShareBytes(neededBytes, 1)
+                                ? BackupHold.Limit.MAP
+                                : BackupHold.Limit.DISK,
+                        neededBytes);
+    }
+
+    /** Whether the log can grow by this much without taking the last space from the tables. */
+    boolean canSpare(long bytes) {
+        return bytes == 0 || usableBytesOrZero(bytes) - bytes >= SHARED_BYTES;
+    }
+
+    private long usableBytesOrZero(long bytes) {
+        try {
+            return usableBytes(bytes);
+        } catch (IOException _) {
+            return 0;
         }
     }
 
@@ -121,7 +193,9 @@ final class DiskSpaceGuard {
 
     private long freePageBytes() {
         TableUsage usage = tables.usage();
-        return Math.max(0, usage.endBytes() - usage.usedBytes());
+        BackupHold backup = tables.backupHold();
+        long heldBytes = backup == null ? 0 : backup.heldBytes();
+        return Math.max(0, usage.endBytes() - usage.usedBytes() - heldBytes);
     }
 
     private static long requiredBytes(long batchBytes) {

@@ -135,7 +135,9 @@ public final class Engine implements StorageEngine {
                 new DiskSpaceGuard(tables, disk.space(), settings.mapSize().maxBytes(), runtime);
         flusher =
                 new Flusher(tables, log, buffers, trees, diskSpace, runtime, commit, memtableBytes);
-        groupCommit = new GroupCommit(tables, log, buffers, flusher, dotSequence, trees, runtime);
+        groupCommit =
+                new GroupCommit(
+                        tables, log, buffers, flusher, diskSpace, dotSequence, trees, runtime);
         applier = new Applier(tables, dotSequence, partitioner, settings, runtime);
         queue = new UpdateQueue(settings.queue(), runtime::wakeWriterSoon);
         writer =

@@ -324,7 +324,9 @@ public final class Flusher {
         if (error != null) {
             runtime.logger()
                     .log(System.Logger.Level.ERROR, "a commit failed and will be retried", error);
-            diskSpace.releaseReserve();
+            if (!diskSpace.abortBackupAfter(error)) {
+                diskSpace.releaseReserve();
+            }
             log.freeDiskSpace();
             submitChunk(false);
             error = awaitCommit();

@@ -25,6 +25,7 @@ final class GroupCommit {
     private final CommitLog log;
     private final WriteBuffers buffers;
     private final Flusher flusher;
+    private final DiskSpaceGuard diskSpace;
     private final DotSequence dotSequence;
     private final ShardTrees trees;
     private final EngineRuntime runtime;
@@ -40,6 +41,7 @@ final class GroupCommit {
             CommitLog log,
             WriteBuffers buffers,
             Flusher flusher,
+            DiskSpaceGuard diskSpace,
             DotSequence dotSequence,
             ShardTrees trees,
             EngineRuntime runtime) {
@@ -47,6 +49,7 @@ final class GroupCommit {
         this.log = log;
         this.buffers = buffers;
         this.flusher = flusher;
+        this.diskSpace = diskSpace;
         this.dotSequence = dotSequence;
         this.trees = trees;
         this.runtime = runtime;
@@ -63,6 +66,9 @@ final class GroupCommit {
      */
     void prepareEntry() throws IOException {
         PreparedEntry prepared = encode();
+        if (!diskSpace.canSpare(log.growthBytes()) && flusher.flushAll(dotSequence.state())) {
+            prepared = encode(); // the entry can now reuse a segment
+        }
         try {
             log.reserveSpace();
         } catch (IOException e) {

@@ -143,6 +143,11 @@ public interface SortedTables extends AutoCloseable {
         return false;
     }
 
+    /** Null unless a backup has taken its snapshot. It never waits. */
+    default @Nullable BackupHold backupHold() {
+        return null;
+    }
+
     /** Returns the space usage of the last commit. It never waits for the disk. */
     TableUsage usage();
 

@@ -144,6 +144,11 @@ public final class Tables {
         return store.isPinned();
     }
 
+    /** See {@link SortedTables#backupHold}. */
+    @Nullable BackupHold backupHold() {
+        return store.backupHold();
+    }
+
     /** Returns the last commit number of an unfinished flush, or 0 if there is none. */
     long readPartialFlushCommit() {
         try (ReadView view = writerView.open()) {

@@ -198,6 +198,12 @@ public final class WriteBuffers {
                 + (frozenMemtable == null ? 0 : frozenMemtable.diskBytes());
     }
 
+    /** Returns the number of synced rows that are not flushed, without those of indexes. */
+    long unflushedRows() {
+        Memtable frozenMemtable = frozen;
+        return (long) activeRows() + (frozenMemtable == null ? 0 : frozenMemtable.dataRowCount());
+    }
+
     private void withWriteLock(Runnable change) {
         long stamp = lock.writeLock();
         try {

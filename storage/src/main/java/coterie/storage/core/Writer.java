@@ -185,6 +185,7 @@ public final class Writer {
             bytes += work.bytes();
             deleteBytes += work.canUseReservedSpace() ? work.bytes() : 0;
         }
+        makeSpaceDuringBackup(bytes);
         boolean canWrite = hasSpaceFor(bytes);
         if (!canWrite && buffers.hasUnflushedEntries() && flusher.flushAll(dotSequence.state())) {
             canWrite = hasSpaceFor(bytes);
@@ -195,6 +196,16 @@ public final class Writer {
         return new Applier.SpaceAvailable(
                 canWrite,
                 canWrite || (deleteBytes > 0 && diskSpace.makeSpaceForDeletes(deleteBytes)));
+    }
+
+    /** Flushes first, so that no backup is aborted because of an estimate. */
+    private void makeSpaceDuringBackup(long bytes) throws IOException {
+        if (diskSpace.isShortDuringBackup(
+                bytes + buffers.unflushedDiskBytes(), buffers.unflushedRows())) {
+            boolean _ = flusher.flushAll(dotSequence.state());
+            boolean _ = groupCommit.shrinkLog();
+            diskSpace.abortBackupIfNeeded(bytes + buffers.unflushedDiskBytes());
+        }
     }
 
     /** Whether the disk has space for these bytes in addition to all unflushed data. */

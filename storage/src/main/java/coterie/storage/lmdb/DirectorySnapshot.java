@@ -1,6 +1,7 @@
 package coterie.storage.lmdb;
 
 import coterie.storage.ShardTable;
+import coterie.storage.core.BackupHold;
 import coterie.storage.core.Engine;
 import coterie.storage.core.ShardCopy;
 import coterie.storage.core.ShardSnapshot;
@@ -16,7 +17,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A point-in-time snapshot of each shard of a running node, including everything synced before it.
@@ -26,27 +29,36 @@ import java.util.concurrent.TimeUnit;
  */
 public final class DirectorySnapshot implements AutoCloseable {
 
-    /** Enough for the flushes that are running when a backup is aborted. */
-    private static final long MIN_FREE_BYTES_PER_SHARD = 256L << 20;
+    /** Why a snapshot must close early. */
+    public enum Abort {
+        /** Writes would be rejected, unless they can reuse the pages that the snapshot holds. */
+        DISK_FULL,
+        /** The same, because a shard's file has reached the maximum size of its memory map. */
+        MAP_FULL,
+        /** A shard has outgrown the memory map that was reserved, and its writes are blocked. */
+        MAP_MUST_GROW,
+        SHARD_STOPPED
+    }
 
     private final List<LmdbShard> shards = new ArrayList<>();
-    private final List<LmdbView> views = new ArrayList<>();
+    private final List<Hold> holds = new CopyOnWriteArrayList<>();
 
     /** By shard. Each is dropped once it is written, because it may hold two memtables. */
     private final Map<Integer, ShardSnapshot> unwritten = new HashMap<>();
 
     private final List<WritePause> pauses = new ArrayList<>();
 
-    private final Path directory;
-    private long initialBytes;
+    private final int shardCount;
+    private boolean givesWay;
+    private volatile @Nullable Abort lackOfSpace;
 
-    private DirectorySnapshot(Path directory) {
-        this.directory = directory;
+    private DirectorySnapshot(int shardCount) {
+        this.shardCount = shardCount;
     }
 
     /** Reserves space in the memory maps, which cannot grow while the snapshot is open. */
     static DirectorySnapshot prepare(Path directory, List<LmdbShard> shards) {
-        DirectorySnapshot snapshot = new DirectorySnapshot(directory);
+        DirectorySnapshot snapshot = new DirectorySnapshot(shards.size());
         try {
             for (LmdbShard shard : shards) {
                 snapshot.shards.add(shard);
@@ -118,56 +130,124 @@ public final class DirectorySnapshot implements AutoCloseable {
     }
 
     private void openNextView(ShardSnapshot snapshot) {
-        LmdbView view = shards.get(views.size()).tables().snapshotView();
-        view.open();
-        unwritten.put(views.size(), snapshot);
-        views.add(view);
-        initialBytes += view.commit().pages().endBytes();
+        Hold hold = new Hold(shards.get(holds.size()));
+        unwritten.put(holds.size(), snapshot);
+        holds.add(hold);
+        hold.shard.tables().setBackupHold(hold);
     }
 
     public int shardCount() {
-        return views.size();
+        return holds.size();
     }
 
     /** An upper bound on the rows that {@link #writeShard} has yet to write for all shards. */
     public long estimatedRows() {
         long rows = unwritten.values().stream().mapToLong(ShardSnapshot::bufferedRows).sum();
-        for (LmdbView view : views) {
+        for (Hold hold : holds) {
             for (ShardTable table : ShardTable.CHECKSUMMED) {
-                rows += view.commit().rows(table);
+                rows += hold.view.commit().rows(table);
             }
         }
         return rows;
     }
 
-    /** Whether writes need this snapshot to close, now or soon. If so, the reader must abort. */
-    public boolean isBlockingShard() {
-        return views.stream().anyMatch(LmdbView::hasWaiters) || isFillingDisk();
+    /**
+     * Lets a shard that runs out of space ask for this snapshot to close. The shard's writes wait
+     * for that, so the reader must watch {@link #abort}.
+     */
+    public synchronized void giveWayToWrites() {
+        givesWay = true;
     }
 
-    /** On a small disk, the files may grow until they have taken half of the free space. */
-    private boolean isFillingDisk() {
-        long grownBytes = -initialBytes;
-        long freeBytes = Long.MAX_VALUE;
-        for (LmdbShard shard : shards.subList(0, views.size())) {
-            grownBytes += shard.tables().endBytes();
-            freeBytes = Math.min(freeBytes, shard.tables().mapBytes() - shard.tables().endBytes());
+    /** Why the reader must close this snapshot now, or null. */
+    public @Nullable Abort abort() {
+        for (Hold hold : holds) {
+            // Checked first, because a shard that needs space also waits for its view.
+            boolean hasWaiters = hold.view.hasWaiters();
+            Abort lack = lackOfSpace;
+            if (lack != null) {
+                return lack;
+            }
+            if (hasWaiters) {
+                return hold.shard.engine().isStopped() ? Abort.SHARD_STOPPED : Abort.MAP_MUST_GROW;
+            }
         }
-        return grownBytes > 0
-                && Math.min(freeBytes, directory.toFile().getUsableSpace())
-                        < Math.min(grownBytes, shards.size() * MIN_FREE_BYTES_PER_SHARD);
+        return null;
+    }
+
+    /**
+     * Decides at the first lack of space. If closing would not free what the writes need, the node
+     * is full without this snapshot. The decision stands, although later deletes add held pages.
+     */
+    private synchronized boolean decideToGiveWay(
+            Hold full, BackupHold.Limit limit, long requiredBytes) {
+        if (givesWay && lackOfSpace == null) {
+            boolean isDisk = limit == BackupHold.Limit.DISK;
+            long heldBytes =
+                    isDisk ? holds.stream().mapToLong(Hold::heldBytes).sum() : full.heldBytes;
+            givesWay = heldBytes >= requiredBytes;
+            if (givesWay) {
+                lackOfSpace = isDisk ? Abort.DISK_FULL : Abort.MAP_FULL;
+            }
+        }
+        return givesWay;
+    }
+
+    /** The open view of one shard. */
+    final class Hold implements BackupHold {
+        private final LmdbShard shard;
+        private final LmdbView view;
+        private final long commitId;
+        private volatile long heldBytes;
+
+        private Hold(LmdbShard shard) {
+            this.shard = shard;
+            this.view = shard.tables().snapshotView();
+            view.open();
+            this.commitId = view.commit().id();
+        }
+
+        void onCommit(PinnedCommit commit, TreeCursor.Residency loader) {
+            heldBytes = commit.bytesHeldBy(commitId, loader);
+        }
+
+        @Override
+        public long heldBytes() {
+            return heldBytes;
+        }
+
+        @Override
+        public int shardCount() {
+            return shardCount;
+        }
+
+        @Override
+        public boolean onOutOfSpace(Limit limit, long requiredBytes) {
+            if (!decideToGiveWay(this, limit, requiredBytes)) {
+                return false;
+            }
+            view.lock();
+            view.unlock();
+            return true;
+        }
+
+        private void release() {
+            shard.tables().setBackupHold(null);
+            view.close();
+        }
     }
 
     /** Call it at most once for each shard. */
     public void writeShard(int shard, OutputStream out) throws IOException {
-        ShardCopy.write(Objects.requireNonNull(unwritten.remove(shard)), views.get(shard), out);
+        ShardCopy.write(
+                Objects.requireNonNull(unwritten.remove(shard)), holds.get(shard).view, out);
     }
 
     @Override
     public void close() {
         var _ = resume();
-        views.forEach(LmdbView::close);
-        views.clear();
+        holds.forEach(Hold::release);
+        holds.clear();
         shards.forEach(shard -> shard.tables().endBackup());
         shards.clear();
     }

@@ -1,6 +1,7 @@
 package coterie.storage.lmdb;
 
 import coterie.storage.ShardTable;
+import coterie.storage.core.BackupHold;
 import coterie.storage.core.ClosedStoreException;
 import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.SortedTables;
@@ -79,6 +80,7 @@ final class LmdbTables implements SortedTables {
     private @Nullable Observer observer;
     private boolean isClosed;
     private int activeBackups;
+    private volatile DirectorySnapshot.@Nullable Hold backupHold;
     private boolean validatesWrites;
     private @Nullable WriteValidator writeValidator;
 
@@ -183,6 +185,10 @@ final class LmdbTables implements SortedTables {
         try {
             if (!isClosed && failure == null) {
                 commit = PinnedCommit.open(env, catalogue, dataFile, pageBytes);
+                DirectorySnapshot.Hold hold = backupHold;
+                if (hold != null) {
+                    updateHold(hold, commit);
+                }
                 lastUsage = commit.usage();
             }
         } catch (CorruptShardException e) {
@@ -192,6 +198,16 @@ final class LmdbTables implements SortedTables {
         } finally {
             residentView.show(commit);
             replaceLastCommit(commit);
+        }
+    }
+
+    private void updateHold(DirectorySnapshot.Hold hold, PinnedCommit commit) {
+        LmdbView view = view(Reader.COMMIT);
+        view.lock();
+        try {
+            hold.onCommit(commit, view.loaderFor(commit));
+        } finally {
+            view.unlock();
         }
     }
 
@@ -308,6 +324,16 @@ final class LmdbTables implements SortedTables {
     @Override
     public synchronized boolean isPinned() {
         return activeBackups > 0;
+    }
+
+    @Override
+    public @Nullable BackupHold backupHold() {
+        return backupHold;
+    }
+
+    /** Never waits for a commit, so it can be called while writes are paused. */
+    void setBackupHold(DirectorySnapshot.@Nullable Hold hold) {
+        backupHold = hold;
     }
 
     synchronized void endBackup() {

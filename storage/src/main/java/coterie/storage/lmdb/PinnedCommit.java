@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toMap;
 import coterie.storage.ShardTable;
 import coterie.storage.core.TableUsage;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
 import java.util.Map;
@@ -33,6 +34,7 @@ final class PinnedCommit {
     private final AtomicInteger users = new AtomicInteger(1);
     private final Map<ShardTable, ByteBuffer> trees = new EnumMap<>(ShardTable.class);
     private final Txn<ByteBuffer> transaction;
+    private final long id;
     private final DataFile file;
     private final ByteBuffer meta;
     private final MappedPages pages;
@@ -43,6 +45,7 @@ final class PinnedCommit {
             DataFile file,
             ByteBuffer meta) {
         this.transaction = transaction;
+        this.id = transaction.getId();
         this.file = file;
         this.meta = meta;
         int pageBytes = meta.limit();
@@ -108,10 +111,38 @@ final class PinnedCommit {
     }
 
     void loadFreeList(TreeCursor.Residency loader) {
-        long root = meta.getLong(PageValidator.FREE_LIST_OFFSET + ROOT_OFFSET);
-        for (TreeCursor list = new TreeCursor(pages, loader, root); list.next(); ) {
+        for (TreeCursor list = freeList(loader); list.next(); ) {
             var _ = list.value();
         }
+    }
+
+    private TreeCursor freeList(TreeCursor.Residency loader) {
+        return new TreeCursor(
+                pages, loader, meta.getLong(PageValidator.FREE_LIST_OFFSET + ROOT_OFFSET));
+    }
+
+    long id() {
+        return id;
+    }
+
+    /**
+     * Returns the size of the free pages that LMDB cannot reuse while an earlier commit is pinned.
+     * Its list has a row for each commit that freed pages, which begins with their number. Only the
+     * rows before the pinned commit are reusable, and they only get fewer, so these are counted.
+     */
+    long bytesHeldBy(long pinnedId, TreeCursor.Residency loader) {
+        long reusablePages = 0;
+        TreeCursor list = freeList(loader);
+        while (list.next() && firstLong(list.key()) < pinnedId) {
+            reusablePages += firstLong(list.value());
+        }
+        TableUsage usage = usage();
+        long freeBytes = usage.endBytes() - usage.usedBytes();
+        return Math.clamp(freeBytes - reusablePages * pages.pageBytes(), 0, Math.max(0, freeBytes));
+    }
+
+    private static long firstLong(ByteBuffer bytes) {
+        return bytes.remaining() < Long.BYTES ? 0 : bytes.order(ByteOrder.nativeOrder()).getLong(0);
     }
 
     TreeCursor cursor(ShardTable table, TreeCursor.Residency residency) {

@@ -214,24 +214,40 @@ public final class CommitLog implements AutoCloseable {
      */
     public void reserveSpace() throws IOException {
         long bytes = roundUpToPage(entryBuffer.size());
-        if (currentSegment == null || currentSegment.sizeBytes() - writeOffset < bytes) {
+        if (!fitsIntoCurrentSegment(bytes)) {
             currentSegment = acquireSegment(bytes);
             writeOffset = 0;
         }
     }
 
+    /** Returns the disk space that {@link #reserveSpace} would take for the buffered entry. */
+    public long growthBytes() {
+        long bytes = roundUpToPage(entryBuffer.size());
+        return fitsIntoCurrentSegment(bytes) || findFreeSegment(bytes) != null
+                ? 0
+                : newSegmentBytes(bytes);
+    }
+
+    private boolean fitsIntoCurrentSegment(long bytes) {
+        return currentSegment != null && currentSegment.sizeBytes() - writeOffset >= bytes;
+    }
+
+    private @Nullable Segment findFreeSegment(long bytes) {
+        return segments.stream()
+                .filter(segment -> segment.sizeBytes() >= bytes && isFree(segment))
+                .min(Comparator.comparingLong(Segment::sizeBytes))
+                .orElse(null);
+    }
+
+    private long newSegmentBytes(long bytes) {
+        return Math.ceilDiv(bytes, segmentStore.segmentBytes()) * segmentStore.segmentBytes();
+    }
+
     private Segment acquireSegment(long bytes) throws IOException {
-        Segment freeSegment =
-                segments.stream()
-                        .filter(segment -> segment.sizeBytes() >= bytes && isFree(segment))
-                        .min(Comparator.comparingLong(Segment::sizeBytes))
-                        .orElse(null);
+        Segment freeSegment = findFreeSegment(bytes);
         if (freeSegment == null) {
             int index = segments.stream().mapToInt(Segment::index).max().orElse(-1) + 1;
-            long defaultBytes = segmentStore.segmentBytes();
-            freeSegment =
-                    segmentStore.create(
-                            index, (bytes + defaultBytes - 1) / defaultBytes * defaultBytes);
+            freeSegment = segmentStore.create(index, newSegmentBytes(bytes));
             segments.add(freeSegment);
         }
         return freeSegment;

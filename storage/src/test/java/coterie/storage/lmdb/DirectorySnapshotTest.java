@@ -1,5 +1,7 @@
 package coterie.storage.lmdb;
 
+import static coterie.storage.lmdb.RunningBackup.overwrite;
+import static coterie.storage.lmdb.RunningBackup.overwriteMebibytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,13 +13,13 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.binary.Output;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
-import coterie.storage.version.Content;
+import coterie.storage.lmdb.DirectorySnapshot.Abort;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Random;
+import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +28,8 @@ class DirectorySnapshotTest {
 
     private static final ClusterId CLUSTER = new ClusterId("00000000000000aa");
     private static final NodeId NODE = new NodeId("n1");
+    private static final long MAP_LIMIT = 16L << 20;
+    private static final UpdateOutcome FULL = new UpdateOutcome.Rejected(UpdateOutcome.Cause.FULL);
 
     /** The backup of a shard with incarnation 7 that was shut down cleanly and had lost no data. */
     static byte[] shardBackup() {
@@ -52,36 +56,79 @@ class DirectorySnapshotTest {
         return out.toBytes();
     }
 
-    @Test
-    void snapshotGivesWayBeforeWritesRunOutOfSpace(@TempDir Path path) throws IOException {
-        long limit = 32L << 20;
-        StorageSettings settings =
-                StorageSettings.defaults(1).withReserveBytes(0).withMapSize(limit, limit);
-        try (LmdbTestStore store = new LmdbTestStore(path, settings, new Random(1))) {
-            overwrite(store);
-            int rounds = 0;
-            try (DirectorySnapshot snapshot =
-                    DirectorySnapshot.prepare(path, List.of(store.shard))) {
-                snapshot.flush();
-                for (; !snapshot.isBlockingShard(); rounds++) {
-                    overwrite(store);
-                }
-            }
-            long endBytes = store.shard.tables().endBytes();
-            assertThat(endBytes).isBetween(limit / 2, limit * 3 / 4);
+    private static LmdbTestStore openWithMapLimit(Path path) throws IOException {
+        return new LmdbTestStore(
+                path,
+                StorageSettings.defaults(1).withReserveBytes(0).withMapSize(MAP_LIMIT, MAP_LIMIT),
+                new Random(1));
+    }
 
-            for (int round = 0; round < 2 * rounds; round++) {
-                overwrite(store);
-            }
-            assertThat(store.shard.tables().endBytes()).isLessThan(endBytes + limit / 8);
+    @Test
+    void backupGivesWayOnlyWhenWritesWouldBeRejected(@TempDir Path path) throws IOException {
+        try (LmdbTestStore store = openWithMapLimit(path);
+                RunningBackup backup = new RunningBackup(true, store)) {
+            overwriteMebibytes(store, 11);
+            assertThat(backup.abort()).isNull();
+
+            overwriteMebibytes(store, 8);
+
+            assertThat(backup.abort()).isEqualTo(Abort.MAP_FULL);
         }
     }
 
-    private static void overwrite(LmdbTestStore store) {
-        Content value = new Content("a/b", new byte[1 << 20]);
-        assertThat(store.update(LmdbTestStore.key("k"), LmdbTestStore.replace(value)))
-                .isInstanceOf(UpdateOutcome.Durable.class);
-        store.flush();
+    @Test
+    void preferredBackupRejectsWritesAndTheNextOneUsesItsPages(@TempDir Path path)
+            throws IOException {
+        try (LmdbTestStore store = openWithMapLimit(path)) {
+            try (RunningBackup backup = new RunningBackup(false, store)) {
+                writeUntilFull(store, _ -> "k");
+                assertThat(backup.abort()).isNull();
+            }
+            overwriteMebibytes(store, 1);
+
+            try (RunningBackup backup = new RunningBackup(true, store)) {
+                overwriteMebibytes(store, 8);
+                assertThat(backup.abort()).isNull();
+                overwriteMebibytes(store, 8);
+                assertThat(backup.abort()).isEqualTo(Abort.MAP_FULL);
+            }
+        }
+    }
+
+    @Test
+    void backupOfAFullShardIsNotAbortedEvenAfterDeletes(@TempDir Path path) throws IOException {
+        try (LmdbTestStore store = openWithMapLimit(path)) {
+            writeUntilFull(store, i -> "k" + i);
+
+            try (RunningBackup backup = new RunningBackup(true, store)) {
+                for (int i = 0; i < 20; i++) {
+                    assertThat(overwrite(store, "new")).isEqualTo(FULL);
+                    assertThat(store.update(LmdbTestStore.key("k" + i), LmdbTestStore.delete()))
+                            .isInstanceOf(UpdateOutcome.Durable.class);
+                    store.flush();
+                }
+                assertThat(backup.abort()).isNull();
+            }
+            overwriteMebibytes(store, 1);
+        }
+    }
+
+    @Test
+    void evenAPreferredBackupEndsWhenTheMapMustGrow(@TempDir Path path) throws IOException {
+        try (LmdbTestStore store = openWithMapLimit(path);
+                RunningBackup backup = new RunningBackup(false, store)) {
+            synchronized (store.shard.tables()) {
+                store.shard.tables().growMap(2 * MAP_LIMIT);
+            }
+
+            assertThat(backup.abort()).isEqualTo(Abort.MAP_MUST_GROW);
+        }
+    }
+
+    private static void writeUntilFull(LmdbTestStore store, IntFunction<String> keys) {
+        for (int i = 0; !overwrite(store, keys.apply(i)).equals(FULL); i++) {
+            assertThat(i).isLessThan(64);
+        }
     }
 
     @Test

@@ -9,6 +9,7 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
+import coterie.storage.version.Content;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,6 +108,54 @@ final class FullDiskTest {
         try (LmdbTestStore store = open()) {
             assertThat(store.read(LmdbTestStore.key("again")).siblings().values()).hasSize(1);
             assertThat(store.read(LmdbTestStore.key("k3")).siblings().isAbsent()).isTrue();
+        }
+    }
+
+    private LmdbTestStore openOneOfTwo(String name) throws IOException, InterruptedException {
+        assertThat(run("mount", "-o", "remount,size=48m", disk().toString())).isZero();
+        return new LmdbTestStore(disk().resolve(name), SETTINGS, new Random(1));
+    }
+
+    @Test
+    void backupGivesWayBeforeABusyShardTakesTheSpaceOfAQuietOne() throws Exception {
+        try (LmdbTestStore busy = openOneOfTwo("busy");
+                LmdbTestStore quiet = openOneOfTwo("quiet");
+                RunningBackup backup = new RunningBackup(true, busy, quiet)) {
+            for (int i = 0; i < 160; i++) {
+                assertThat(RunningBackup.overwrite(busy, "k"))
+                        .isInstanceOf(UpdateOutcome.Durable.class);
+                assertThat(quiet.update(LmdbTestStore.key("k" + i), LmdbTestStore.put("v")))
+                        .isInstanceOf(UpdateOutcome.Durable.class);
+                if (Files.getFileStore(disk()).getUsableSpace() > 6 << 20) {
+                    assertThat(backup.abort()).isNull();
+                }
+            }
+            assertThat(backup.abort()).isEqualTo(DirectorySnapshot.Abort.DISK_FULL);
+
+            // Without flushes, the log would grow into the remaining space.
+            Content value = new Content("a/b", new byte[256 << 10]);
+            for (int i = 0; i < 40; i++) {
+                assertThat(busy.update(LmdbTestStore.key("k"), LmdbTestStore.replace(value)))
+                        .isInstanceOf(UpdateOutcome.Durable.class);
+            }
+            assertThat(quiet.update(LmdbTestStore.key("last"), LmdbTestStore.put("v")))
+                    .isInstanceOf(UpdateOutcome.Durable.class);
+        }
+    }
+
+    @Test
+    void flushThatFindsTheDiskFullAbortsTheBackupAndKeepsTheReserve() throws IOException {
+        try (LmdbTestStore store = open();
+                RunningBackup backup = new RunningBackup(true, store)) {
+            RunningBackup.overwriteMebibytes(store, 5);
+            assertThat(store.update(LmdbTestStore.key("last"), LmdbTestStore.put(100_000)))
+                    .isInstanceOf(UpdateOutcome.Durable.class);
+
+            useUpFreeSpace(disk().resolve("greedy-program"));
+            store.flush();
+
+            RunningBackup.overwriteMebibytes(store, 1);
+            assertThat(backup.abort()).isEqualTo(DirectorySnapshot.Abort.DISK_FULL);
         }
     }
 

@@ -296,7 +296,7 @@ final class MixedWorkload {
                 });
         try {
             for (int i = 0; i < BACKUPS; i++) {
-                try (InputStream backup = node.download("/v1/node/backup")) {
+                try (InputStream backup = node.download("/v1/node/backup", Map.of()).stream()) {
                     backup.transferTo(OutputStream.nullOutputStream());
                 }
             }
