@@ -234,6 +234,21 @@ class RepairRoutesTest {
     }
 
     @Test
+    void unconfirmedKeysAreListedApartAndOnlyForTheCallersBuckets() {
+        Losses lost = new Losses(1, List.of(), List.of(), List.of(), List.of("a/k", "b/k"));
+        api.repair.scrub = new ScrubStatus(false, 1, 90, 0, 0, 5_000, true, Losses.NONE.plus(lost));
+
+        assertThat(api.request("GET", "/v1/node/scrub").json().path("lost"))
+                .hasToString(
+                        "{\"keyCount\":1,\"keys\":[],\"strongKeys\":[],\"partitions\":[],"
+                                + "\"unconfirmedKeys\":[\"a/k\",\"b/k\"]}");
+        assertThat(lost.namingOnly("a"::equals).describe())
+                .isEqualTo(
+                        "at least 1 unlisted key, possibly including a/k (unconfirmed until all"
+                                + " replicas respond)");
+    }
+
+    @Test
     void lostKeyIsNamedAndAtRiskUntilItIsAcceptedInAClusterWithoutStrongKeys() {
         Losses lost = new Losses(1, List.of("b/k"), List.of(), List.of());
         api.repair.scrub = new ScrubStatus(false, 1, 90, 1, 0, 5_000, true, lost);

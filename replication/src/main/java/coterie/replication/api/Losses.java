@@ -4,6 +4,7 @@ import coterie.ring.Key;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -14,11 +15,27 @@ import java.util.stream.Stream;
  * @param keys some of the ordinary ones, as bucket/key with percent-encoding
  * @param strongKeys some of the strong ones
  * @param partitions the lost ranges, which lack records whose keys are unknown
+ * @param unconfirmedKeys some ordinary keys that this node has lost, while another replica that has
+ *     not responded may still have them
  */
 public record Losses(
-        long keyCount, List<String> keys, List<String> strongKeys, List<Integer> partitions) {
+        long keyCount,
+        List<String> keys,
+        List<String> strongKeys,
+        List<Integer> partitions,
+        List<String> unconfirmedKeys) {
     public static final int MAX_NAMES = 20;
     public static final Losses NONE = new Losses(0, List.of(), List.of(), List.of());
+
+    /** Releases before 0.9 report no unconfirmed keys. */
+    public Losses {
+        unconfirmedKeys = Objects.requireNonNullElse(unconfirmedKeys, List.of());
+    }
+
+    public Losses(
+            long keyCount, List<String> keys, List<String> strongKeys, List<Integer> partitions) {
+        this(keyCount, keys, strongKeys, partitions, List.of());
+    }
 
     public static List<String> names(Collection<Key> keys) {
         return keys.stream().limit(MAX_NAMES).map(Key::toString).toList();
@@ -34,7 +51,8 @@ public record Losses(
                 keyCount + other.keyCount,
                 union(keys, other.keys).limit(MAX_NAMES).toList(),
                 union(strongKeys, other.strongKeys).limit(MAX_NAMES).toList(),
-                union(partitions, other.partitions).toList());
+                union(partitions, other.partitions).toList(),
+                union(unconfirmedKeys, other.unconfirmedKeys).limit(MAX_NAMES).toList());
     }
 
     private static <T extends Comparable<T>> Stream<T> union(List<T> first, List<T> second) {
@@ -48,7 +66,8 @@ public record Losses(
                 keyCount,
                 keys.stream().filter(isVisible).toList(),
                 strongKeys.stream().filter(isVisible).toList(),
-                partitions);
+                partitions,
+                unconfirmedKeys.stream().filter(isVisible).toList());
     }
 
     /** Completes the sentence "n1 has lost …". */
@@ -58,6 +77,12 @@ public record Losses(
         long unnamed = keyCount - parts.size();
         if (unnamed > 0) {
             parts.add("at least " + unnamed + (unnamed == 1 ? " unlisted key" : " unlisted keys"));
+        }
+        if (!unconfirmedKeys.isEmpty()) {
+            parts.add(
+                    (unnamed > 0 ? "possibly including " : "and possibly ")
+                            + String.join(", ", unconfirmedKeys)
+                            + " (unconfirmed until all replicas respond)");
         }
         if (!partitions.isEmpty()) {
             int more = partitions.size() - MAX_NAMES;

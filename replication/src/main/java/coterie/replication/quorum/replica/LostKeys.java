@@ -94,10 +94,17 @@ final class LostKeys {
         }
     }
 
-    /** A scan also finds records that only await recovery, so its keys are not named yet. */
+    /** A scan also finds records that only await recovery, so its keys are named apart. */
     private void publish() {
         List<Key> lost = keys.keySet().stream().filter(this::isConfirmed).toList();
-        known = new Losses(lost.size(), Losses.names(lost), List.of(), List.of());
+        List<Key> unconfirmed = keys.keySet().stream().filter(key -> !isConfirmed(key)).toList();
+        known =
+                new Losses(
+                        lost.size(),
+                        Losses.names(lost),
+                        List.of(),
+                        List.of(),
+                        Losses.names(unconfirmed));
     }
 
     /** Thread-safe. A marker counts as one key until the scan has found its keys. */
@@ -107,7 +114,8 @@ final class LostKeys {
                 Math.max(current.keyCount(), marked().size()),
                 current.keys(),
                 List.of(),
-                shard.trust().lostPartitions().stream().map(PartitionId::value).toList());
+                shard.trust().lostPartitions().stream().map(PartitionId::value).toList(),
+                current.unconfirmedKeys());
     }
 
     private Set<PartitionId> marked() {

@@ -178,14 +178,30 @@ class LostKeysTest {
         review();
         assertThat(tracker.isKnownLost(KEY)).isFalse();
         assertThat(tracker.losses().keys()).isEmpty();
+        assertThat(tracker.losses().unconfirmedKeys()).containsExactly(KEY.toString());
         assertThat(tracker.losses().keyCount()).isOne();
         assertThat(n1.pendingRepairs()).containsExactly(marker);
 
         reply(N2, siblingsWithCounter(1), true);
         reply(N3, Siblings.NONE, true);
+        assertThat(tracker.losses().unconfirmedKeys()).isEmpty();
         assertThat(tracker.losses().keys()).isEmpty();
         review();
         assertThat(n1.pendingRepairs()).isEmpty();
+    }
+
+    @Test
+    void keyIsListedAsUnconfirmedUntilEveryReplicaHasResponded() {
+        noPeerHasTheKey();
+        tracker = n1.fixture.n1().corruptRecords();
+        review();
+
+        reply(N2, Siblings.NONE, true);
+        assertThat(tracker.losses().unconfirmedKeys()).containsExactly(KEY.toString());
+
+        reply(N3, Siblings.NONE, true);
+        assertThat(tracker.losses().unconfirmedKeys()).isEmpty();
+        assertThat(tracker.losses().keys()).containsExactly(KEY.toString());
     }
 
     @Test
