@@ -141,7 +141,8 @@ public final class RestoreCommand implements Subcommand {
                 }
                 warn(
                         member.getKey()
-                                + " was not asked whether deleted keys could return; the node asks it again when it starts");
+                                + " was not asked whether deleted keys could return;"
+                                + " the node asks it when it starts");
             }
         }
         if (purgeStates.isEmpty()) {

@@ -100,8 +100,10 @@ final class SimulatedProcess {
         this.removal =
                 new SimulatedRemoval(
                         cluster.scheduler(),
-                        machine,
+                        machine.id(),
+                        machine.removalDisk(),
                         removalStore,
+                        machine::onRefusedAsOutdated,
                         () -> runIfAlive(machine::retire));
         this.peerListener =
                 log == null

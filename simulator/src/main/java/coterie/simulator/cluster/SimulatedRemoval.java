@@ -8,20 +8,25 @@ import coterie.ring.NodeId;
 final class SimulatedRemoval implements RemovalGuard.Host {
 
     private final TracedScheduler scheduler;
-    private final Machine machine;
     private final NodeId self;
     private final StateDisk disk;
     private final StateStore store;
+    private final Runnable onOutdated;
     private final Runnable retire;
     private boolean isServing = true;
 
     SimulatedRemoval(
-            TracedScheduler scheduler, Machine machine, StateStore store, Runnable retire) {
+            TracedScheduler scheduler,
+            NodeId self,
+            StateDisk disk,
+            StateStore store,
+            Runnable onOutdated,
+            Runnable retire) {
         this.scheduler = scheduler;
-        this.machine = machine;
-        this.self = machine.id();
-        this.disk = machine.removalDisk();
+        this.self = self;
+        this.disk = disk;
         this.store = store;
+        this.onOutdated = onOutdated;
         this.retire = retire;
     }
 
@@ -43,7 +48,7 @@ final class SimulatedRemoval implements RemovalGuard.Host {
 
     @Override
     public void onOutdated() {
-        machine.onRefusedAsOutdated();
+        onOutdated.run();
     }
 
     @Override
