@@ -21,6 +21,8 @@ public record PurgeHistory(
     public static final PurgeHistory NONE = new PurgeHistory(PurgeClock.NONE, 0, false, null);
 
     /**
+     * An operator let an outdated copy serve.
+     *
      * @param copyId the {@link RunHistory#copyId} of the accepted copy
      * @param atMillis the wall time of the acceptance
      */

@@ -194,7 +194,7 @@ public final class DirectorySnapshot implements AutoCloseable {
     }
 
     /** The open view of one shard. */
-    final class Hold implements BackupHold {
+    private final class Hold implements SnapshotHold {
         private final LmdbShard shard;
         private final LmdbView view;
         private final long commitId;
@@ -207,7 +207,8 @@ public final class DirectorySnapshot implements AutoCloseable {
             this.commitId = view.commit().id();
         }
 
-        void onCommit(PinnedCommit commit, TreeCursor.Residency loader) {
+        @Override
+        public void onCommit(PinnedCommit commit, TreeCursor.Residency loader) {
             heldBytes = commit.bytesHeldBy(commitId, loader);
         }
 

@@ -80,7 +80,7 @@ final class LmdbTables implements SortedTables {
     private @Nullable Observer observer;
     private boolean isClosed;
     private int activeBackups;
-    private volatile DirectorySnapshot.@Nullable Hold backupHold;
+    private volatile @Nullable SnapshotHold backupHold;
     private boolean validatesWrites;
     private @Nullable WriteValidator writeValidator;
 
@@ -185,7 +185,7 @@ final class LmdbTables implements SortedTables {
         try {
             if (!isClosed && failure == null) {
                 commit = PinnedCommit.open(env, catalogue, dataFile, pageBytes);
-                DirectorySnapshot.Hold hold = backupHold;
+                SnapshotHold hold = backupHold;
                 if (hold != null) {
                     updateHold(hold, commit);
                 }
@@ -201,7 +201,7 @@ final class LmdbTables implements SortedTables {
         }
     }
 
-    private void updateHold(DirectorySnapshot.Hold hold, PinnedCommit commit) {
+    private void updateHold(SnapshotHold hold, PinnedCommit commit) {
         LmdbView view = view(Reader.COMMIT);
         view.lock();
         try {
@@ -332,7 +332,7 @@ final class LmdbTables implements SortedTables {
     }
 
     /** Never waits for a commit, so it can be called while writes are paused. */
-    void setBackupHold(DirectorySnapshot.@Nullable Hold hold) {
+    void setBackupHold(@Nullable SnapshotHold hold) {
         backupHold = hold;
     }
 
