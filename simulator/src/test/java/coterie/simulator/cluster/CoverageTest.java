@@ -24,7 +24,8 @@ class CoverageTest {
      * Events that need conditions which these runs lack: 65,536 forwarded writes within a minute
      * ({@code ForwardedRequestsTest}), more members or a busy relay ({@code GossiperTest}), a late
      * message ({@code RepairTest}), expiring values ({@code ExpirySimulationTest}), dozens of
-     * resends ({@code ResentWritesTest}), or maps ({@code MapSimulationTest}).
+     * resends ({@code ResentWritesTest}), maps ({@code MapSimulationTest}), an outdated copy
+     * ({@code OutdatedDirectoryTest}), or an older release ({@code RollbackGuardTest}).
      */
     private static final Set<Event> COVERED_BY_OTHER_TESTS =
             EnumSet.of(
@@ -35,7 +36,9 @@ class CoverageTest {
                     Event.RECORD_EXPIRED,
                     Event.REGISTER_EXPIRED,
                     Event.COUNTER_TOTALS_FOLDED,
-                    Event.CANCELLATION_OMITTED);
+                    Event.CANCELLATION_OMITTED,
+                    Event.OLD_COPY_ACCEPTED,
+                    Event.OLD_COPY_UNCHECKED);
 
     /** Covered by runs with ring changes. */
     private static final Set<Event> RING_CHANGE_EVENTS =

@@ -109,10 +109,17 @@ class PlainSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void plantedFaultIsDetected(Fault fault) {
+        // Only a fifth of the seeds drop the bucket, so the search skips the others.
+        boolean needsDrop = fault == Fault.DROP_FORGETS_EARLIER_N;
         ExposingSeed.find(
                 "plain." + fault,
-                400,
-                seed -> new PlainWorkload(seed, fault).run().isPresent(),
+                needsDrop ? 2_000 : 400,
+                seed ->
+                        (!needsDrop
+                                        || PlainDraw.of(seed)
+                                                .actions()
+                                                .contains(PlainOperator.Action.DROP))
+                                && new PlainWorkload(seed, fault).run().isPresent(),
                 seed -> assertThat(new PlainWorkload(seed, Fault.NONE).run()).isEmpty());
     }
 }
