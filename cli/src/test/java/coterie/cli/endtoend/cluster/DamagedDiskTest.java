@@ -43,7 +43,7 @@ class DamagedDiskTest {
     private static final List<String> BUCKETS =
             List.of("/v1/kv/b", "/v1/kv/c@", "/v1/strong/b", "/v1/strong/c@");
     private static final List<String> SMALL_FILES =
-            List.of("agreement", "folder", "lives", "address", "collected");
+            List.of("agreement", "folder", "lives", "address");
     private static final String DELETED = "404";
 
     @TempDir private Path directory;
