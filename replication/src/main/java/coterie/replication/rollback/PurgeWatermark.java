@@ -83,11 +83,14 @@ public final class PurgeWatermark {
         }
         if (reportedMillis > nowMillis()) {
             readClocks();
-            startMillis += Math.max(0, reportedMillis - nowMillis());
+            long advancedMillis = startMillis + Math.max(0, reportedMillis - nowMillis());
+            startMillis = advancedMillis;
             readClocks();
         }
         boolean rises = report.watermarkMillis() > millis;
-        millis = Math.max(millis, report.watermarkMillis());
+        if (rises) {
+            millis = report.watermarkMillis();
+        }
         return rises;
     }
 
