@@ -229,6 +229,8 @@ class DistantRegionTest extends TwoRegions {
 
     @Test
     void aListingAdvancesWhenItsPagesRunOutOfTime() {
+        // A scan that the simulator rejects would make its replica overdue, which fails a page.
+        cluster.beginHealing();
         byte[] large = new byte[300_000];
         new SplittableRandom(1).nextBytes(large);
         IntStream.range(0, 30)

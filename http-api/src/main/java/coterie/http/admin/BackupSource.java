@@ -48,6 +48,8 @@ public interface BackupSource {
             SortedSet<String> ordinary, SortedSet<String> strong, SortedSet<String> configured) {}
 
     /**
+     * Writes a backup of this node.
+     *
      * @param isPreferred whether the backup continues when writes need its disk space
      */
     void backUp(Target target, boolean isPreferred) throws IOException;

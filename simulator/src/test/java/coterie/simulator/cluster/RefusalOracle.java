@@ -105,13 +105,13 @@ final class RefusalOracle {
                                 || (purgedNanos >= 0
                                         && purgedNanos >= currentNanos - TOLERANCE_NANOS),
                         Rule.NO_FALSE_ACCUSATION,
-                        "%s is refused needlessly: it was current at %d ms, and %s"
+                        "%s is refused needlessly: it was current at %s ms, and %s"
                                 .formatted(
                                         machine.id(),
                                         currentNanos / Scenario.MILLIS,
                                         purgedNanos < 0
                                                 ? "nothing was purged"
-                                                : "the purged tombstones are from up to %d ms"
+                                                : "the purged tombstones are from up to %s ms"
                                                         .formatted(purgedNanos / Scenario.MILLIS)));
     }
 }
