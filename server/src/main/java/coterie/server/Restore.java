@@ -152,7 +152,7 @@ public final class Restore {
         if (!isOutdated) {
             return null;
         }
-        return ("the backup of %s may lack tombstones that %s %s, so deleted values would reappear")
+        return "the backup of %s may lack tombstones that %s %s, so deleted values would reappear"
                 .formatted(
                         Instant.ofEpochMilli(backup.takenAtMillis()),
                         member,
