@@ -261,7 +261,10 @@ final class JavaDriver implements AutoCloseable {
         return switch (verb) {
             case "batch" -> batch(Stream.concat(Stream.of(key), words.stream()).toList());
             case "batch-again" -> outcomes(batch.send().join(), result -> outcome("", result));
-            case "new-batch" -> batch = view.batch();
+            case "new-batch" -> {
+                batch = view.batch();
+                yield batch;
+            }
             case "queue" -> queue(Stream.concat(Stream.of(key), words.stream()).toList());
             case "flush" -> outcomes(view.blocking().flush(batch), JavaDriver::outcomeOfFlush);
             case "get-listed" ->
