@@ -191,11 +191,19 @@ final class RecordedResponses {
     }
 
     void awaitSafe() {
-        await("the cluster is safe", this::isSafe);
+        try {
+            await("the cluster is safe", this::isSafe);
+        } catch (AssertionError e) {
+            throw new AssertionError("the cluster is not safe: " + safety(), e);
+        }
     }
 
     private boolean isSafe() {
-        return get("/v1/cluster/safety", Map.of()).required("verdict").asText().equals("safe");
+        return safety().required("verdict").asText().equals("safe");
+    }
+
+    private JsonNode safety() {
+        return get("/v1/cluster/safety", Map.of());
     }
 
     void assertLossesAreReportedAndFail(String section) {
@@ -222,7 +230,23 @@ final class RecordedResponses {
                 .toList();
     }
 
+    /**
+     * Each new epoch makes members find out again whether strong keys are lost, and {@code
+     * accept-loss} spares them meanwhile. So that loss may be reported only afterwards.
+     */
     void acceptLosses() {
+        requestAcceptance();
+        await("the cluster is safe, or has lost strong keys", () -> isSafe() || lostStrongKeys());
+        if (lostStrongKeys()) {
+            requestAcceptance();
+        }
+    }
+
+    private boolean lostStrongKeys() {
+        return safety().toString().contains("too few replicas of the strong keys");
+    }
+
+    private void requestAcceptance() {
         await(
                 "the losses are accepted",
                 () -> {
