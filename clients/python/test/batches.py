@@ -102,8 +102,10 @@ class Shared:
 
         async def test_a_batch_keeps_no_finished_request(self) -> None:
             results = list(map(weakref.ref, self.add("a", "bad")))
-            self.assertEqual(len(await self.call(self.batch.flush)), 2)
-            await self.call(self.batch.flush)  # Until then, the event loop or a thread may refer to the results.
+            # Not in a thread of a pool, which refers to its last result for an unknown time.
+            flush: Callable[[], Any] = self.batch.flush
+            self.assertEqual(len(await flush() if self.kind is AsyncCoterie else flush()), 2)
+            await self.call(self.batch.flush)  # Until then, the event loop may refer to the results.
             gc.collect()
             self.assertEqual([result() for result in results], [None, None])
 
