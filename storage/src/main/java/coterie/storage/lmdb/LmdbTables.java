@@ -14,8 +14,6 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -26,9 +24,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Dbi;
-import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
-import org.lmdbjava.EnvFlags;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.PutFlags;
 import org.lmdbjava.Txn;
@@ -51,14 +47,8 @@ final class LmdbTables implements SortedTables {
     /** Each view may pin another commit, while the last one is being replaced. */
     private static final int MAX_READERS = VIEW_COUNT + 2;
 
-    private static final int MAX_TABLES = 16;
-
-    // Replaced by a compaction, which holds this object's monitor and the locks of all views.
-    private Env<ByteBuffer> env;
-    private FileChannel file;
-    private DataFile dataFile;
-    private Dbi<ByteBuffer> catalogue;
-    private Map<ShardTable, Dbi<ByteBuffer>> tables = new EnumMap<>(ShardTable.class);
+    /** Replaced by a compaction, which holds this object's monitor and the locks of all views. */
+    private LmdbFile file;
 
     private final Map<Reader, LmdbView> viewsByReader = new EnumMap<>(Reader.class);
 
@@ -67,7 +57,6 @@ final class LmdbTables implements SortedTables {
 
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(512);
     private final ResidentView residentView;
-    private final int pageBytes;
     private final long mapMaxBytes;
     private volatile long mapBytes;
     private volatile @Nullable PinnedCommit lastCommit;
@@ -96,16 +85,9 @@ final class LmdbTables implements SortedTables {
         void onAbort(String reason);
     }
 
-    private LmdbTables(Env<ByteBuffer> env, FileChannel file, DataFile dataFile, long mapMaxBytes) {
+    private LmdbTables(LmdbFile file, long mapMaxBytes) {
         this.file = file;
-        this.dataFile = dataFile;
-        this.env = env;
         this.mapMaxBytes = mapMaxBytes;
-        for (ShardTable table : ShardTable.values()) {
-            tables.put(table, env.openDbi(table.tableName(), DbiFlags.MDB_CREATE));
-        }
-        catalogue = env.openDbi((String) null);
-        pageBytes = env.stat().pageSize;
         while (views.size() < VIEW_COUNT) {
             int slots =
                     views.size() < Reader.values().length
@@ -117,7 +99,7 @@ final class LmdbTables implements SortedTables {
         for (Reader reader : Reader.values()) {
             viewsByReader.put(reader, views.get(viewsByReader.size()));
         }
-        mapBytes = env.info().mapSize;
+        mapBytes = file.env().info().mapSize;
         residentView = new ResidentView(view(Reader.MAILBOX));
         showLastCommit();
     }
@@ -128,37 +110,9 @@ final class LmdbTables implements SortedTables {
      * @throws IOException if LMDB cannot open its files
      */
     static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
-        LockFile.allocate(Files.createDirectories(directory));
-        Env<ByteBuffer> env = null;
-        FileChannel file = null;
-        DataFile dataFile = null;
-        try {
-            env =
-                    Env.create(new UnpooledBuffers())
-                            .setMapSize(settings.mapSize().initialBytes())
-                            .setMaxDbs(MAX_TABLES)
-                            .setMaxReaders(MAX_READERS)
-                            .open(directory.toFile(), EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD);
-            LockFile.detach(directory);
-            dataFile = new DataFile(directory.resolve(FILE_NAME));
-            file = FileChannel.open(directory.resolve(FILE_NAME));
-            return new LmdbTables(env, file, dataFile, settings.mapSize().maxBytes());
-        } catch (IOException | LmdbException e) {
-            if (env != null) {
-                env.close();
-            }
-            if (dataFile != null) {
-                dataFile.close();
-            }
-            if (file != null) {
-                file.close();
-            }
-            if (e instanceof LmdbException lmdbError) {
-                StorageErrors.throwIfCorruption(lmdbError);
-                throw new IOException(StorageErrors.reason(lmdbError), e);
-            }
-            throw e;
-        }
+        StorageSettings.MapSize map = settings.mapSize();
+        return new LmdbTables(
+                LmdbFile.open(directory, map.initialBytes(), MAX_READERS), map.maxBytes());
     }
 
     @Override
@@ -184,7 +138,9 @@ final class LmdbTables implements SortedTables {
         PinnedCommit commit = null;
         try {
             if (!isClosed && failure == null) {
-                commit = PinnedCommit.open(env, catalogue, dataFile, pageBytes);
+                commit =
+                        PinnedCommit.open(
+                                file.env(), file.catalogue(), file.data(), file.pageBytes());
                 SnapshotHold hold = backupHold;
                 if (hold != null) {
                     updateHold(hold, commit);
@@ -242,7 +198,7 @@ final class LmdbTables implements SortedTables {
         view.open();
         try {
             loadRows(view.cursor(table), from, maxRows, maxBytes);
-            return new PageValidator(file).check(table, from, maxRows, maxBytes);
+            return new PageValidator(file.channel()).check(table, from, maxRows, maxBytes);
         } finally {
             view.close();
         }
@@ -304,21 +260,13 @@ final class LmdbTables implements SortedTables {
         other.residentView.show(null);
         other.replaceLastCommit(null);
         withAllViewsLocked(() -> {
-            DataFile ownDataFile = dataFile;
-            dataFile = other.dataFile;
-            other.dataFile = ownDataFile;
-            Env<ByteBuffer> ownEnv = env;
-            Map<ShardTable, Dbi<ByteBuffer>> ownTables = tables;
-            FileChannel ownFile = file;
+            LmdbFile own = file;
             file = other.file;
-            other.file = ownFile;
-            env = other.env;
-            tables = other.tables;
-            catalogue = other.catalogue;
-            other.env = ownEnv;
-            other.tables = ownTables;
+            other.file = own;
             mapBytes = other.mapBytes;
         });
+        // A compaction must not report success if its file cannot be read.
+        var _ = lastCommit();
     }
 
     @Override
@@ -404,8 +352,8 @@ final class LmdbTables implements SortedTables {
             TreeCursor.Residency loader = view.loaderFor(last);
             last.loadRoots(loader);
             loadFreeList(last, loader);
-            writeValidator = validatesWrites ? new WriteValidator(file) : null;
-            try (Txn<ByteBuffer> transaction = env.txnWrite()) {
+            writeValidator = validatesWrites ? new WriteValidator(file.channel()) : null;
+            try (Txn<ByteBuffer> transaction = file.env().txnWrite()) {
                 changes.accept(
                         new WriteTransaction(
                                 transaction, table -> new WritePages(last, table, loader)));
@@ -442,7 +390,7 @@ final class LmdbTables implements SortedTables {
         }
 
         private Dbi<ByteBuffer> table(ShardTable table) {
-            return Objects.requireNonNull(tables.get(table));
+            return file.table(table);
         }
 
         @Override
@@ -498,9 +446,9 @@ final class LmdbTables implements SortedTables {
     /** Resizes the memory map once all readers have finished. The caller must have no view open. */
     void growMap(long bytes) {
         withAllViewsLocked(() -> {
-            var _ = dataFile.read(0, PageValidator.META_PAGES * pageBytes);
+            var _ = file.data().read(0, PageValidator.META_PAGES * file.pageBytes());
             try {
-                env.setMapSize(bytes);
+                file.env().setMapSize(bytes);
             } catch (LmdbException e) {
                 fail(e); // LMDB has already given up its old map
                 throw e;
@@ -537,8 +485,8 @@ final class LmdbTables implements SortedTables {
 
     /** Corrupts the last byte of a row. For tests. */
     synchronized void corruptRow(ShardTable table, byte[] key) {
-        try (Txn<ByteBuffer> transaction = env.txnWrite()) {
-            Dbi<ByteBuffer> dbi = Objects.requireNonNull(tables.get(table));
+        try (Txn<ByteBuffer> transaction = file.env().txnWrite()) {
+            Dbi<ByteBuffer> dbi = file.table(table);
             ByteBuffer stored = dbi.get(transaction, toKeyBuffer(table, key));
             byte[] bytes = new byte[stored.remaining()];
             stored.get(bytes);
@@ -570,9 +518,9 @@ final class LmdbTables implements SortedTables {
         if (observer != null) {
             observer.onAbort("the node is stopping");
         }
-        withAllViewsLocked(env::close);
-        try (DataFile _ = dataFile) {
-            file.close();
+        withAllViewsLocked(file.env()::close);
+        try (DataFile _ = file.data()) {
+            file.channel().close();
         } catch (IOException e) {
             LOG.log(System.Logger.Level.WARNING, "the data file could not be closed", e);
         }

@@ -12,6 +12,7 @@ import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.lmdbjava.Env;
 
 /**
  * Compacts tables while they are being modified, and compares the result with an in-memory model.
@@ -139,6 +141,38 @@ final class CompactionTest {
         tables = LmdbTables.open(directory, SETTINGS);
         assertThat(rows()).isEqualTo(model);
         assertThat(directory.resolve(Compaction.DIRECTORY_NAME)).doesNotExist();
+    }
+
+    /** No system has pages of 8 KiB, so the copy always gets another size. */
+    @Test
+    void aFileFromASystemWithAnotherPageSizeIsCompacted() throws IOException {
+        tables.close();
+        model.clear();
+        createEmptyFile(8 << 10);
+        tables = LmdbTables.open(directory, SETTINGS);
+        commitRandomChanges(200, 0);
+
+        Compaction compaction = start();
+        while (!compaction.step()) {
+            commitRandomChanges(10, 50);
+        }
+
+        assertMatchesModelAcrossReopen();
+    }
+
+    /** An empty file has only its two meta pages, and these name the page size. */
+    private void createEmptyFile(int pageBytes) throws IOException {
+        int pageSizeOffset = 40;
+        Path file = directory.resolve(LmdbTables.FILE_NAME);
+        Files.delete(file);
+        Env.create(new UnpooledBuffers()).open(directory.toFile()).close();
+        byte[] original = Files.readAllBytes(file);
+        ByteBuffer pages = ByteBuffer.allocate(2 * pageBytes).order(ByteOrder.nativeOrder());
+        for (int page = 0; page < 2; page++) {
+            pages.put(page * pageBytes, original, page * original.length / 2, 512)
+                    .putInt(page * pageBytes + pageSizeOffset, pageBytes);
+        }
+        Files.write(file, pages.array());
     }
 
     @Test
