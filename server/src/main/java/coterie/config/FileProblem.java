@@ -1,5 +1,6 @@
 package coterie.config;
 
+import coterie.storage.lmdb.ProcessUser;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
@@ -41,7 +42,7 @@ public final class FileProblem {
     public static String reason(IOException failure) {
         return switch (failure) {
             case NoSuchFileException _ -> "there is no such file or directory";
-            case AccessDeniedException _ -> "access is denied";
+            case AccessDeniedException _ -> "access is denied to " + ProcessUser.describe();
             case FileAlreadyExistsException _ -> "it is a file, not a directory";
             case NotDirectoryException _ -> "it is a file, not a directory";
             case CharacterCodingException _ -> "it is not in UTF-8";

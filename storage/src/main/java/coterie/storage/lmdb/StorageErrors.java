@@ -78,7 +78,8 @@ final class StorageErrors {
         String reason =
                 switch (error) {
                     case LmdbException e -> reason(e);
-                    case AccessDeniedException e -> "this user may not write to " + e.getFile();
+                    case AccessDeniedException e ->
+                            ProcessUser.describe() + " may not write to " + e.getFile();
                     case IOException e when e.getMessage() != null -> e.getMessage();
                     default -> error.toString();
                 };
