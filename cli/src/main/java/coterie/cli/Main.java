@@ -60,6 +60,7 @@ import coterie.config.FileProblem;
 import coterie.config.InvalidSettingException;
 import coterie.config.SettingSources;
 import coterie.server.StartException;
+import coterie.telemetry.Journal;
 import coterie.telemetry.Logging;
 import coterie.text.InvisibleCharacters;
 import coterie.text.NameSuggester;
@@ -129,6 +130,9 @@ public final class Main implements Runnable {
                             + garbled
                             + "' is not in UTF-8, or Java runs without a UTF-8 locale, such as LC_ALL=C.UTF-8");
             System.exit(USAGE);
+        }
+        if (args.length > 0 && args[0].equals("serve")) {
+            Journal.markPrintedErrors();
         }
         LockCommand.enableProcessControl();
         int status = run(args);

@@ -169,7 +169,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
         OutputStreamAppender<ILoggingEvent> appender = new OutputStreamAppender<>();
         appender.setName("stderr");
         appender.setContext(context);
-        appender.setEncoder(encoder(context, isJson));
+        appender.setEncoder(Journal.withPriorities(encoder(context, isJson)));
         // A PrintStream swallows I/O errors, so logging resumes once a full disk has space again.
         appender.setOutputStream(
                 new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8));
