@@ -23,6 +23,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a cluster behind nginx and HAProxy, both with typical settings and with those in {@code
@@ -223,17 +225,16 @@ class ProxiesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "DOCUMENTED_NGINX, PUT, 204",
-        "DOCUMENTED_NGINX, GET, 404",
-        "DOCUMENTED_HAPROXY, PUT, 204"
+        "DOCUMENTED_NGINX, 9, PUT, 204",
+        "DOCUMENTED_NGINX, 9, GET, 404",
+        "DOCUMENTED_HAPROXY, 2, PUT, 204"
     })
-    void aRequestPassesTwoNodesThatAreDown(Setup setup, String method, int status)
+    void aRequestPassesNodesThatAreDown(Setup setup, int down, String method, int status)
             throws Exception {
-        List<String> down = unusedAddresses();
+        List<String> nodes = new ArrayList<>(unusedAddresses(down));
+        nodes.add(cluster.url(0));
         String key = "/v1/kv/failover/" + setup + method;
-        try (ReverseProxy proxy =
-                new ReverseProxy(
-                        setup, directory, List.of(down.get(0), down.get(1), cluster.url(0)))) {
+        try (ReverseProxy proxy = new ReverseProxy(setup, directory, nodes)) {
 
             assertThat(status(method, proxy.url() + key, "value")).isEqualTo(status);
 
@@ -242,17 +243,18 @@ class ProxiesTest {
         }
     }
 
-    @Test
-    void nginxGivesUpWhenAllNodesAreDown() throws Exception {
+    @ParameterizedTest
+    @ValueSource(ints = {3, 12})
+    void nginxGivesUpWhenAllNodesAreDown(int nodes) throws Exception {
         try (ReverseProxy proxy =
-                new ReverseProxy(Setup.DOCUMENTED_NGINX, directory, unusedAddresses())) {
+                new ReverseProxy(Setup.DOCUMENTED_NGINX, directory, unusedAddresses(nodes))) {
             assertThat(status("PUT", proxy.url() + "/v1/kv/b/k", "value")).isEqualTo(502);
             assertThat(status("GET", proxy.url() + "/v1/kv/b/k", "")).isEqualTo(502);
         }
     }
 
-    private static List<String> unusedAddresses() {
-        return NodeUnderTest.freePorts(3).stream().map(port -> "127.0.0.1:" + port).toList();
+    private static List<String> unusedAddresses(int count) {
+        return NodeUnderTest.freePorts(count).stream().map(port -> "127.0.0.1:" + port).toList();
     }
 
     /** Sends a request through a proxy whose first node executes it, but does not respond. */

@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 
-/** An nginx or HAProxy process on a loopback port, in front of three addresses. */
+/**
+ * An nginx or HAProxy process on a loopback port, in front of three addresses, or for nginx more.
+ */
 final class ReverseProxy implements AutoCloseable {
 
     /** The proxy and its configuration: a typical one, or the one in {@code docs/proxies.md}. */
@@ -71,6 +73,11 @@ final class ReverseProxy implements AutoCloseable {
                     case DOCUMENTED_NGINX -> NGINX_MAIN.formatted(documentedConfig("nginx"));
                     case DOCUMENTED_HAPROXY -> documentedConfig("haproxy");
                 };
+        for (String url : urls.subList(3, urls.size())) {
+            text =
+                    text.replace(
+                            "keepalive ", "server " + url.replace("http://", "") + "; keepalive ");
+        }
         for (int i = 0; i < 3; i++) {
             text = text.replace("10.0.0." + (i + 1) + ":8101", urls.get(i).replace("http://", ""));
         }
