@@ -9,9 +9,12 @@ import coterie.cli.command.ExitStatus;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.Settings;
+import coterie.ring.ports.TestPorts;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,8 +26,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -322,6 +328,70 @@ class LauncherTest {
         Map<String, String> environment =
                 Map.of("JAVA_HOME", fakeJdk().toString(), "COTERIE_JAVA_OPTS", "-Done=1 -Dtwo=2");
         return shell(root.resolve("coterie"), environment, "exec \"$0\" " + arguments);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "LOGS_DIRECTORY='/my logs:/other' COTERIE_DATA=/data, /my logs/crash.log",
+        "COTERIE_DATA=/data, /data/crash.log",
+        "COTERIE_DATA=/data JDK_JAVA_OPTIONS=-XX:ErrorFile=mine,",
+        "COTERIE_DATA=,"
+    })
+    void aNodesCrashReportGoesWhereItSurvives(String variables, @Nullable String file)
+            throws Exception {
+        Map<String, String> environment =
+                Map.of("JAVA_HOME", fakeJdk().toString(), "LOGS_DIRECTORY", "");
+
+        CliResult result =
+                shell(builtProject().resolve("coterie"), environment, variables + " \"$0\" serve");
+
+        assertThat(result.out().lines().filter(flag -> flag.startsWith("-XX:ErrorFile=")))
+                .isEqualTo(file == null ? List.of() : List.of("-XX:ErrorFile=" + file));
+    }
+
+    @ParameterizedTest
+    @EnabledOnOs(OS.LINUX)
+    @ValueSource(
+            strings = {
+                "-Dcom.sun.management.jmxremote.port=%s",
+                "-agentlib:jdwp=transport=dt_socket,server=y,address=localhost:%s,suspend=n"
+            })
+    void aCommandDropsAnOptionOnlyIfItsPortIsInUse(String option) throws Exception {
+        Path launcher = builtProject().resolve("coterie");
+        try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String used = option.formatted(node.getLocalPort());
+            String free = option.formatted(TestPorts.next());
+            Map<String, String> environment =
+                    Map.of(
+                            "JAVA_HOME",
+                            fakeJdk().toString(),
+                            "COTERIE_JAVA_OPTS",
+                            used + " -Done=1 " + free);
+
+            assertThat(shell(launcher, environment, "\"$0\" status").out().lines())
+                    .contains("-Done=1", free)
+                    .doesNotContain(used);
+            assertThat(shell(launcher, environment, "\"$0\" serve").out().lines()).contains(used);
+        }
+    }
+
+    @ParameterizedTest
+    @EnabledOnOs(OS.LINUX)
+    @CsvSource({"status, true", "backup-all, true", "serve, false", "lock, false"})
+    void theKernelKillsACommandBeforeANodeOrTheHolderOfALock(String command, boolean isFirst)
+            throws Exception {
+        Path jdk = fakeJdk();
+        Files.writeString(jdk.resolve("bin/java"), "#!/bin/sh\ncat /proc/self/oom_score_adj\n");
+
+        CliResult result =
+                shell(
+                        builtProject().resolve("coterie"),
+                        Map.of("JAVA_HOME", jdk.toString()),
+                        "exec \"$0\" " + command);
+
+        assertThat(result.out())
+                .isEqualTo(
+                        isFirst ? "1000\n" : Files.readString(Path.of("/proc/self/oom_score_adj")));
     }
 
     @Test

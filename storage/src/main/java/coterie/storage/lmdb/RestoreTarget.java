@@ -23,11 +23,15 @@ public final class RestoreTarget implements AutoCloseable {
 
     private static final String MARKER_NAME = "restore.unfinished";
 
-    /** Files that do not count as data. The Kubernetes start script writes pod-id. */
+    /**
+     * Files that do not count as data. The Kubernetes start script writes pod-id, and the JVM
+     * crash.log.
+     */
     private static final Set<String> IGNORED_FILES =
             Set.of(
                     "lost+found",
                     "pod-id",
+                    "crash.log",
                     LockedDirectory.LOCK_NAME,
                     NativeCode.DIRECTORY_NAME,
                     INPUT_NAME,
