@@ -31,6 +31,12 @@
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>io.coterie</groupId>
+            <artifactId>coterie-http-api</artifactId>
+            <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 
     <build>
@@ -170,6 +176,14 @@
                                         <group>root</group>
                                         <uid>0</uid>
                                         <gid>0</gid>
+                                    </mapper>
+                                </data>
+                                <data>
+                                    <src>${project.basedir}/debian/coterie-retry.service</src>
+                                    <type>file</type>
+                                    <mapper>
+                                        <type>perm</type>
+                                        <prefix>/usr/lib/systemd/system</prefix>
                                     </mapper>
                                 </data>
                                 <data>

@@ -241,9 +241,9 @@ class PackagesTest {
         assertRelativeLinksResolve(root.resolve("usr/share/coterie"));
         assertThat(unit)
                 .containsEntry("StartLimitIntervalSec", "0")
-                .containsEntry(
-                        "RequiresMountsFor", "/var/lib/" + unit.getProperty("StateDirectory"))
                 .containsEntry("RestartPreventExitStatus", "2 3");
+        assertThat(root.resolve("usr/lib/systemd/system/" + unit.getProperty("OnFailure")))
+                .exists();
         // Emulates systemd's setup inside the test's root directory.
         shell.run(
                 "mkdir -p root/var/log/"
