@@ -17,10 +17,21 @@ command -v mvn >/dev/null || install maven
 command -v curl >/dev/null || install curl
 # A test of the LMDB engine compiles a small library that intercepts its sync calls.
 command -v gcc >/dev/null || install gcc libc6-dev
+# If Debian has no such package, the launcher says how to install a JDK.
+./coterie --java-home >/dev/null 2>&1 || install openjdk-25-jdk-headless || true
+jdk=$(./coterie --java-home)
+# Maven searches fewer directories than the launcher.
+export JAVA25_HOME=$jdk
+# This part of the long tier has its other tools in the Debian systems that it creates.
+if [[ ${1:-} == hosts ]]; then
+    command -v mmdebstrap >/dev/null && command -v ip >/dev/null && command -v pgrep >/dev/null ||
+        install mmdebstrap debian-archive-keyring iproute2 procps
+    return
+fi
 # The console is tested in a real browser; its types, format and accessibility are checked by tools from npm.
 command -v chromium >/dev/null && command -v chromedriver >/dev/null || install chromium chromium-driver fonts-dejavu-core
 command -v npm >/dev/null || install npm
-# Tests check the Debian unit, and read its system call filter.
+# A test checks the Debian unit.
 command -v systemd-analyze >/dev/null || install systemd
 # A test restores a data directory with it.
 command -v rsync >/dev/null || install rsync
@@ -100,11 +111,6 @@ if [[ ${1:-} == deployment ]]; then
         PATH=$kubernetes/bin:$PATH
     fi
 fi
-# If Debian has no such package, the launcher says how to install a JDK.
-./coterie --java-home >/dev/null 2>&1 || install openjdk-25-jdk-headless || true
-jdk=$(./coterie --java-home)
-# Maven searches fewer directories than the launcher.
-export JAVA25_HOME=$jdk
 
 (cd .ci/console && npm ci --no-audit --no-fund)
 (cd .ci/dynalite && npm ci --no-audit --no-fund --ignore-scripts)

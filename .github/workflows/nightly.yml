@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The parts of the long tier, as in CONTRIBUTING.md.
+        # The parts of the long tier, as in CONTRIBUTING.md. "hosts" needs a whole machine, and is in platforms.yml.
         part:
           - storage-crashes
           - disk-damage

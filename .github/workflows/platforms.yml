@@ -49,58 +49,19 @@ jobs:
       - run: mvn -B verify
         if: ${{ !cancelled() }}
 
-  compose:
+  # The runner has its own Docker and systemd, and reaches the registry of the real base images.
+  hosts:
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: docker compose up --build --wait
-      - name: Write a value
-        run: |
-          docker compose exec -T n1 coterie status --wait-safe 2m
-          curl -fsS -X PUT -H 'Content-Type: text/plain' -d hello http://127.0.0.1:8101/v1/kv/greetings/first
-      - name: Read it from new containers
-        run: |
-          docker compose down
-          docker compose up --wait
-          docker compose exec -T n1 coterie status --wait-safe 2m
-          curl -fsS http://127.0.0.1:8103/v1/kv/greetings/first | grep -Fx hello
-      - run: docker compose logs
-        if: failure()
-
-  systemd:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
+          # The newest release is built from the history.
+          fetch-depth: 0
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 25
-      - run: mvn -B -DskipTests -pl packaging -am package
-      - name: Install the package, and write a value
-        run: |
-          echo "JAVA_HOME=$JAVA_HOME" | sudo tee /etc/default/coterie
-          sudo env "JAVA_HOME=$JAVA_HOME" dpkg -i packaging/target/coterie_*_all.deb
-          cd /
-          sudo runuser -u coterie -- env "JAVA_HOME=$JAVA_HOME" coterie bootstrap \
-            --config /etc/coterie/coterie.yaml --cluster n1=127.0.0.1:9101 --partitions 256
-          sudo systemctl enable --now coterie
-          curl -fsS --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:8101/health/ready
-          coterie put greetings first hello
-      - name: Read it after systemd has restarted the killed node
-        run: |
-          sudo systemctl kill --signal=KILL coterie
-          curl -fsS --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:8101/health/ready
-          coterie get greetings first | grep -Fx hello
-      - name: Purge the package, which stops the node and keeps its data
-        run: |
-          sudo dpkg --purge coterie
-          test "$(systemctl is-active coterie)" = inactive
-          sudo test -f /var/lib/coterie/coterie.folder
-      - run: sudo journalctl -u coterie --no-pager
-        if: failure()
+      - run: sudo git config --system --add safe.directory '*'
+      - run: sudo env "JAVA_HOME=$JAVA_HOME" "PATH=$PATH" .ci/run long hosts -Dhosts.disposable=true

@@ -59,6 +59,11 @@ public final class ManualPage {
         return lines.subList(from + 1, to);
     }
 
+    /** The shell examples of a section, in order. */
+    public List<Example> examples(String heading) {
+        return Example.allIn(String.join("\n", section(heading)));
+    }
+
     /** The cells of all table rows in a section, without header rows. */
     public List<List<String>> rows(String heading) {
         List<String> section = section(heading);

@@ -3,6 +3,8 @@ package coterie.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.ArchivedClasses;
+import coterie.manual.Example;
+import coterie.manual.ManualPage;
 import coterie.ring.ports.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -12,24 +14,22 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of {@code docs/production.md}, with loopback addresses and free ports. */
+/**
+ * Runs the ten steps of {@code docs/production.md} on loopback, and connects other TLS clients. The
+ * long part "hosts" follows the whole page on real hosts.
+ */
 class ProductionPageTest {
 
     private static final Path ROOT = Path.of(System.getProperty("coterie.root"));
     private static final Path STAND_INS =
             ROOT.resolve("cli/src/test/resources/coterie/cli/setup/hosts.sh");
-    private static final Pattern INSTRUCTION =
-            Pattern.compile(
-                    "(?s)```sh\n(.*?) *```(?:\n\n *```text\n(.*?)```)?"
-                            + "|Repeat steps? (\\d+(?:(?:, | and )\\d+)*)");
+    private static final ManualPage PAGE = ManualPage.named("production");
 
     /** Prometheus, Python and Node.js are optional, as elsewhere in the CI tier. */
     private static final String OTHER_CLIENTS =
@@ -57,7 +57,7 @@ class ProductionPageTest {
     @Test
     @Tag("ci")
     void tenStepsLeadToASafeClusterWithATokenAndABackup() throws Exception {
-        assertThat(instructions("Ten steps")).hasSize(10);
+        assertThat(PAGE.examples("## Ten steps")).hasSize(10);
 
         String metricsPage = Files.readString(ROOT.resolve("docs/metrics.md"));
         Files.writeString(dir.resolve("scrape.yml"), local(metricsPage.split("```(yaml)?", -1)[1]));
@@ -74,89 +74,18 @@ class ProductionPageTest {
         assertThat(dir.resolve("hosts/127.0.0.1/var/log/coterie/audit.log")).exists();
     }
 
-    @Test
-    @Tag("long")
-    @Tag("processes")
-    void theLaterProceduresWorkOnThatCluster() throws Exception {
-        var _ =
-                run(
-                        commands("Ten steps")
-                                + commands("Add a node")
-                                + "destroy 10.0.0.2\n"
-                                + commands("Replace a disk")
-                                + commands("Add a region")
-                                + commands("Renew the certificates")
-                                + """
-                                served() {
-                                    curl -s --cacert "$COTERIE_CA" -w '%{certs}' https://10.0.0.1:8101/health/live
-                                }
-                                until [[ $(served) = *"$(sed -n 2p cluster/10.0.0.1/node.pem)"* ]]; do :; done
-                                coterie status --wait-safe 10m >status
-                                coterie get carts alice --url https://10.1.0.1:8101 >value
-                                run_nightly_job
-                                """);
-
-        assertThat(dir.resolve("value")).content().contains("tea");
-        assertThat(dir.resolve("status"))
-                .content()
-                .containsPattern("n2 +active .* b .*127.0.0.5")
-                .containsPattern("n4 +active")
-                .containsPattern("e3 +active");
-    }
-
-    @Test
-    @Tag("long")
-    @Tag("end-to-end")
-    void afterARotationEveryNodeAcceptsOnlyTheNewRootToken() throws Exception {
-        String statuses =
-                """
-                for h in $hosts; do for token in "$old" "$COTERIE_TOKEN"; do
-                    curl -s --cacert "$COTERIE_CA" -H "Authorization: Bearer $token" \\
-                        -o /dev/null -w '%{http_code} ' https://$h:8101/v1/tokens
-                done; done >statuses
-                """;
-
-        var _ =
-                run(
-                        commands("Ten steps")
-                                + "old=$COTERIE_TOKEN\n"
-                                + commands("Rotate the root token")
-                                + statuses);
-
-        assertThat(dir.resolve("statuses")).hasContent("401 200 ".repeat(3));
-    }
-
-    private static List<MatchResult> instructions(String heading) throws IOException {
-        return INSTRUCTION.matcher(ProductionPage.section(heading)).results().toList();
-    }
-
-    private String commands(String heading) throws IOException {
-        List<MatchResult> steps = instructions("Ten steps");
+    private String commands(String heading) {
         StringBuilder script = new StringBuilder();
-        for (MatchResult instruction : instructions(heading)) {
-            if (instruction.group(1) != null) {
-                String expected = instruction.group(2);
-                if (expected == null) {
-                    script.append(instruction.group(1));
-                } else {
-                    String file = "output-" + expectedOutputs.size();
-                    expectedOutputs.put(file, expected.replaceAll("(?m)^ +", "").strip());
-                    script.append(
-                            "{\n" + instruction.group(1) + "} >" + file + "; cat " + file + "\n");
-                }
-            } else {
-                for (String number : instruction.group(3).split("\\D+", -1)) {
-                    script.append(steps.get(Integer.parseInt(number) - 1).group(1));
-                }
-            }
+        for (Example example : PAGE.examples("## " + heading)) {
+            String file = "output-" + expectedOutputs.size();
+            expectedOutputs.put(file, example.output());
+            script.append("{\n" + example.commands() + "} >" + file + "; cat " + file + "\n");
         }
         return script.toString();
     }
 
     private String local(String text) {
-        return text.replace("10.0.0.", "127.0.0.")
-                .replace("10.1.0.", "127.0.0.1")
-                .replace(":8101", ":" + port);
+        return text.replace("10.0.0.", "127.0.0.").replace(":8101", ":" + port);
     }
 
     private String run(String commands) throws Exception {
@@ -182,7 +111,7 @@ class ProductionPageTest {
             expectedOutputs.forEach((file, expected) ->
                     assertThat(dir.resolve(file))
                             .content()
-                            .matches(ProductionPage.pattern(local(expected)) + "\\s*"));
+                            .matches(Example.pattern(local(expected)) + "\\s*"));
             return Files.readString(output);
         } finally {
             shell.descendants().forEach(ProcessHandle::destroyForcibly);

@@ -4,8 +4,7 @@ set -eu -o pipefail
 java=("$@" coterie.cli.Main)
 
 coterie() {
-    # Later hosts inherit the ports.
-    if [ "$1" = setup ] && [ ! -e cluster ]; then set -- "$@" --http-port "$HTTP_PORT" --peer-port "$PEER_PORT"; fi
+    if [ "$1" = setup ]; then set -- "$@" --http-port "$HTTP_PORT" --peer-port "$PEER_PORT"; fi
     "${java[@]}" "$@"
 }
 relocate() { sed -E "s,/(etc|var/lib|var/log)/coterie,$machine&,g"; }
@@ -37,12 +36,7 @@ scp() (
 )
 
 systemctl() {
-    if [ "$*" = 'restart coterie' ]; then
-        kill "$(cat pid)"
-        while grep -qs 'State:.[^Z]' "/proc/$(cat pid)/status"; do sleep 0.1; done
-    else
-        test "$*" = 'enable --now coterie'
-    fi
+    test "$*" = 'enable --now coterie'
     mkdir -p var/log/coterie
     "${java[@]}" $(sed -n 's,^ExecStart=/usr/bin/coterie,,p' "$UNIT" | relocate) >log 2>&1 &
     echo $! >pid
@@ -54,12 +48,6 @@ run_nightly_job() (
     cd hosts
     eval "$job"
 )
-
-destroy() {
-    kill -9 "$(cat "hosts/$1/pid")"
-    rm -r "hosts/$1"
-    until coterie status | grep "active *no .*$1:"; do :; done
-}
 
 # Runs Prometheus with the manual's configuration, until it has scraped three nodes.
 scrape() (
