@@ -79,8 +79,8 @@ public final class RestoreAllCommand implements Subcommand {
     @Option(
             names = "--tokens",
             description =
-                    "first restore the access tokens and their roles; in a cluster without tokens,"
-                            + " run the command with an admin token of the backup")
+                    "first restore the access tokens and their roles; in a cluster that is open to"
+                            + " everyone, run the command with an admin token of the backup")
     private boolean restoresTokens;
 
     @Option(
