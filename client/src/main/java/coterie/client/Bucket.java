@@ -90,8 +90,8 @@ public final class Bucket<T> {
     }
 
     /**
-     * Gives a key's value a new time to live. A concurrent write or delete wins over it. It fails
-     * with the code {@code conflict} if the key has siblings.
+     * Gives a key's value a new time to live. A concurrent write or delete wins over it. It renews
+     * all siblings, but nodes before 0.9 fail with the code {@code conflict} if there are several.
      *
      * @return the new expiry time, or empty if the key has no value
      */

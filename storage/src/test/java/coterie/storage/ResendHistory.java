@@ -304,12 +304,9 @@ final class ResendHistory {
 
     private void touch() {
         Siblings read = pick(nodes).siblings();
-        Content content = read.visibleAt(nowMillis, false).onlyContent(Value.NEVER);
-        if (content != null) {
-            pick(nodes)
-                    .apply(
-                            new Merge.Touch(
-                                    new ReplicatedRecord(read.touched(content, nowMillis), 3)));
+        Siblings touched = read.touched(Value.NEVER, nowMillis, false);
+        if (touched != null) {
+            pick(nodes).apply(new Merge.Touch(new ReplicatedRecord(touched, 3)));
         }
     }
 

@@ -49,9 +49,9 @@ class TouchLawsTest {
     }
 
     private static Siblings touch(MapReplica replica, Siblings read, long expiresAtMillis) {
-        Content content = read.onlyContent(expiresAtMillis);
-        if (content != null) {
-            apply(replica, new Merge.Touch(new ReplicatedRecord(read.touched(content, 0), 3)));
+        Siblings touched = read.touched(expiresAtMillis, 0, false);
+        if (touched != null) {
+            apply(replica, new Merge.Touch(new ReplicatedRecord(touched, 3)));
         }
         return replica.current.siblings();
     }
@@ -115,7 +115,7 @@ class TouchLawsTest {
                     SplittableRandom random = new SplittableRandom(seed);
                     for (Siblings read : history(random)) {
                         long expiry = random.nextInt(1, 9);
-                        if (read.onlyContent(expiry) != null) {
+                        if (!read.isAbsent()) {
                             Siblings touched = touch(new MapReplica(4), read, expiry);
                             Siblings changed =
                                     write(
@@ -129,13 +129,40 @@ class TouchLawsTest {
                                             touched.merge(read.withExpiredAsTombstones(9))
                                                     .visibleAt(0, false)
                                                     .values())
+                                    .filteredOn(sibling -> !sibling.isTombstone())
                                     .extracting(Sibling::value)
-                                    .containsExactly(read.onlyContent(expiry));
+                                    .containsExactlyInAnyOrderElementsOf(renewed(read, expiry));
+                            assertThat(Siblings.dotsOf(touched.values()))
+                                    .isEqualTo(Siblings.dotsOf(read.values()));
                             assertThat(read.context().covers(touched.context())).isFalse();
                             assertThat(touched.merge(changed).values()).isEqualTo(changed.values());
                         }
                     }
                 });
+    }
+
+    private static List<Value> renewed(Siblings read, long expiry) {
+        return read.values().stream()
+                .filter(sibling -> !sibling.isTombstone())
+                .<Value>map(sibling -> ((Content) sibling.value()).expiringAt(expiry))
+                .distinct()
+                .toList();
+    }
+
+    @Test
+    void touchRenewsNeitherAnExpiredSiblingNorOneThatLastWriteWinsHides() {
+        MapReplica replica = new MapReplica(1);
+        write(replica, null, value(1, 5));
+        write(replica, null, value(2, 50));
+        Siblings read = write(replica, null, value(3, 50));
+
+        assertThat(read.touched(90, 10, false).values())
+                .map(sibling -> sibling.value().expiresAtMillis())
+                .containsExactly(5L, 90L, 90L);
+        assertThat(read.touched(90, 10, true).values())
+                .map(sibling -> sibling.value().expiresAtMillis())
+                .containsExactly(5L, 50L, 90L);
+        assertThat(read.touched(90, 50, false)).isNull();
     }
 
     @Test

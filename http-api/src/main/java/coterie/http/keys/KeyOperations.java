@@ -244,8 +244,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                                     + key
                                                     + (read.siblings().hasMapEntries()
                                                             ? "' is a map: send the expiry with an update (POST)"
-                                                            : "' has siblings: read, merge, and write with the"
-                                                                    + " context and the expiry")));
+                                                            : "' has siblings, which a touch renews only once"
+                                                                    + " the upgrade to 0.5 is final")));
             case WriteOutcome.Rejected rejected ->
                     KeyResult.failed(key, FailureMapper.problem(key, rejected.reason(), action));
             case Failure failure -> {

@@ -49,6 +49,8 @@ public sealed interface WriteOutcome
     /** The coordinating replica rejected the write. Nothing was changed anywhere. */
     record Rejected(Change.WriteRejection reason) implements WriteOutcome {}
 
-    /** A touch has read no value, several values or a map, and has changed nothing. */
+    /**
+     * A touch has changed nothing. It has read no value, a map, or siblings that it cannot renew.
+     */
     record NotTouched(ReadOutcome.Read read) implements WriteOutcome {}
 }

@@ -113,7 +113,7 @@ final class ReadBeforeWrite {
                 || !(request.options().overwrites()
                         || isLastWriteWins(bucket)
                         || siblings.isAbsent())) {
-            write(request, read);
+            write(request, read, listener);
         } else if (!request.action().isDelete()
                 && siblings.withoutExpiredEntries(shard.expiryCutoffMillis()).hasMapEntries()) {
             listener.accept(new WriteOutcome.Rejected(Change.WrongType.WRONG_TYPE));
@@ -129,36 +129,54 @@ final class ReadBeforeWrite {
                             Objects.requireNonNullElse(request.latestWriteMillis(), 0L));
             write(
                     request.withContext(context, isLastWriteWins(bucket) ? latestMillis : null),
-                    read);
+                    read,
+                    listener);
         }
     }
 
     private void touch(ReadOutcome.Read read, long expiresAtMillis) {
         long nowMillis = shard.expiryCutoffMillis();
         ReadOutcome.Read visible = read.visibleToClient(bucket, nowMillis);
+        Siblings touched =
+                shard.rings().metadata().supports(ClusterVersion.V0_5)
+                        ? read.siblings()
+                                .touched(expiresAtMillis, nowMillis, isLastWriteWins(bucket))
+                        : null;
+        // Older releases can only write a single value again.
         Content content = visible.siblings().onlyContent(expiresAtMillis);
-        if (content == null) {
+        KeyWrite action =
+                touched != null
+                        ? new KeyWrite.StoreTouched(touched)
+                        : content != null ? new KeyWrite.Store(content) : null;
+        if (action == null) {
             listener.accept(new WriteOutcome.NotTouched(visible));
             return;
         }
-        // Older releases can only write the value again.
-        Siblings touched =
-                shard.rings().metadata().supports(ClusterVersion.V0_5)
-                        ? read.siblings().touched(content, nowMillis)
-                        : null;
         write(
-                request.withAction(
-                                touched == null
-                                        ? new KeyWrite.Store(content)
-                                        : new KeyWrite.StoreTouched(touched))
+                request.withAction(action)
                         .withContext(read.siblings().context(), visible.latestWriteMillis()),
-                read);
+                read,
+                content != null
+                        ? listener
+                        : outcome -> listener.accept(withClientsContext(outcome)));
     }
 
-    private void write(PutRequest write, ReadOutcome.Read read) {
+    /** A write with the touch's context would replace siblings that the client has never read. */
+    private WriteOutcome withClientsContext(WriteOutcome outcome) {
+        return outcome instanceof WriteOutcome.Written written
+                ? new WriteOutcome.Written(
+                        Objects.requireNonNullElse(request.context(), CausalContext.EMPTY),
+                        written.receipt(),
+                        written.latestWriteMillis(),
+                        written.siblingCount(),
+                        written.partialRead())
+                : outcome;
+    }
+
+    private void write(PutRequest write, ReadOutcome.Read read, Consumer<WriteOutcome> onOutcome) {
         coordinator.put(
                 write.withTimeout(Math.max(0, deadline - shard.environment().nanos())),
                 rules.forWrite(quorum),
-                outcome -> listener.accept(read.qualify(outcome)));
+                outcome -> onOutcome.accept(read.qualify(outcome)));
     }
 }

@@ -13,6 +13,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
@@ -132,5 +133,41 @@ class ReadBeforeWriteTest {
         assertThat(storedValues()).containsExactly(OLD.expiringAt(Value.MAX_EXPIRY_MILLIS));
         assertThat(cluster.readLocal("n2", KEY).siblings().values().getFirst().isTouched())
                 .isEqualTo(version == ClusterVersion.V0_5);
+    }
+
+    @Test
+    void touchRenewsEverySiblingAndItsContextReplacesNone() {
+        write(put(NEW));
+        long expiry = Value.MAX_EXPIRY_MILLIS;
+
+        CausalContext context = write(put(OLD).withAction(new KeyWrite.Touch(expiry))).context();
+
+        assertThat(storedValues())
+                .containsExactlyInAnyOrder(OLD.expiringAt(expiry), NEW.expiringAt(expiry));
+        write(put(Tombstone.TOMBSTONE).withContext(context, null));
+        assertThat(storedValues()).hasSize(3);
+    }
+
+    @Test
+    void touchOfSiblingsLosesToADeleteAfterItsRead() {
+        write(put(NEW));
+        List<Message> held = new ArrayList<>();
+        cluster.setMessageFilter((to, message) ->
+                !(message instanceof WriteRequest.Replicate
+                        && (!to.value().equals("n2") || held.add(message))));
+        write(put(OLD).withAction(new KeyWrite.Touch(Value.MAX_EXPIRY_MILLIS)));
+        cluster.setMessageFilter((_, _) -> true);
+        cluster.node("n3").ordinaryKeys().put(put(Tombstone.TOMBSTONE), _ -> {});
+        cluster.advanceMillis(100);
+
+        assertThat(held)
+                .isNotEmpty()
+                .allSatisfy(message ->
+                        cluster.node("n2")
+                                .peerListener()
+                                .onMessage(ScriptedCluster.id("n1"), message));
+        cluster.advanceMillis(100);
+
+        assertThat(storedValues()).containsExactly(Tombstone.TOMBSTONE);
     }
 }

@@ -317,7 +317,9 @@ final class PlainClient {
         }
         if (response.outcome() instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)) {
             oracle.checkRead(key, response.request(), read);
-            if (!read.siblings().isAbsent() && read.siblings().values().size() == 1) {
+            boolean renewsSiblings = process.node().metadata().supports(ClusterVersion.V0_5);
+            if (!read.siblings().isAbsent()
+                    && (renewsSiblings || read.siblings().values().size() == 1)) {
                 throw new Violated(Check.AVAILABLE, key, "was not touched");
             }
         }

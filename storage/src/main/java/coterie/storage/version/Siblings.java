@@ -495,18 +495,25 @@ public final class Siblings {
     }
 
     /**
-     * Gives a new expiry to each unexpired sibling with this content. Returns null if one of them
-     * {@linkplain Sibling#canBeTouched cannot be touched}.
+     * Gives a new expiry to each value that a client reads at this time, and to its hidden copies.
+     * Returns null if there is none, for a map, or if one {@linkplain Sibling#canBeTouched cannot
+     * be touched}.
      */
-    public @Nullable Siblings touched(Content withNewExpiry, long nowMillis) {
+    public @Nullable Siblings touched(long expiresAtMillis, long nowMillis, boolean lastWriteWins) {
+        Siblings visible = visibleAt(nowMillis, lastWriteWins);
+        if (visible.isAbsent() || visible.hasMapEntries()) {
+            return null;
+        }
         List<Sibling> touched = new ArrayList<>();
         for (Sibling sibling : values) {
             boolean isTouched =
-                    hasContent(sibling, withNewExpiry) && !sibling.value().isExpiredAt(nowMillis);
+                    !sibling.value().isExpiredAt(nowMillis)
+                            && visible.values.stream()
+                                    .anyMatch(shown -> hasContent(sibling, shown.value()));
             if (isTouched && !sibling.canBeTouched()) {
                 return null;
             }
-            touched.add(isTouched ? sibling.touched(withNewExpiry.expiresAtMillis()) : sibling);
+            touched.add(isTouched ? sibling.touched(expiresAtMillis) : sibling);
         }
         return new Siblings(context, List.copyOf(touched));
     }
