@@ -49,10 +49,12 @@ groups:
         expr: >-
           rate(coterie_read_missed_write_age_seconds_count[5m])
           > ignoring (le) rate(coterie_read_missed_write_age_seconds_bucket{le=~"3(\\.0)?"}[5m])
+          or rate(coterie_read_checks_silent_quorum_total[5m])
+          > 0.01 * sum without (result) (rate(coterie_read_checks_total[5m]))
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} returns reads that miss writes older than 3 s. `coterie staleness` names the buckets, and `coterie status` the replica that is behind."
+          summary: "{{ $labels.instance }} returns reads that miss writes older than 3 s, or cannot reach nodes that may be acknowledging writes. `coterie staleness` names the buckets, and `coterie status` the members."
           runbook: docs/consistency.md#how-stale-are-my-reads
       - alert: CoterieRequestsFail
         expr: sum without (method) (rate(coterie_http_requests_seconds_count{status="5xx"}[5m])) > 0

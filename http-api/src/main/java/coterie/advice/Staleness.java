@@ -12,6 +12,7 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ public record Staleness(
      * @param bucket {@code *} for the sum of the buckets that have found no room
      * @param trial whether these reads were sent with another R
      * @param atMostPercent the 95% upper bound of the stale and unknown reads, rounded up
+     * @param estimate null in a document of a release before 0.9
      */
     public record Row(
             String bucket,
@@ -51,10 +53,12 @@ public record Staleness(
             long stale,
             long unknown,
             double atMostPercent,
-            @Nullable Long oldestMissedMillis) {
+            @Nullable Long oldestMissedMillis,
+            @Nullable Estimate estimate) {
 
         static Row of(ReadCheckCount count) {
             ReadCheckCount.Setting setting = count.setting();
+            ReadCheckCount.Doubts doubts = count.doubts();
             return new Row(
                     setting.bucket(),
                     setting.n(),
@@ -64,12 +68,66 @@ public record Staleness(
                     count.checked(),
                     count.stale(),
                     count.unknown(),
-                    BigDecimal.valueOf(100 * count.upperBound())
-                            .round(new MathContext(2, RoundingMode.UP))
-                            .doubleValue(),
-                    count.missedMillis() == Freshness.NO_AGE ? null : count.missedMillis());
+                    percent(count.upperBound()),
+                    count.missedMillis() == Freshness.NO_AGE ? null : count.missedMillis(),
+                    new Estimate(
+                            count.weights().all(),
+                            count.weights().stale(),
+                            count.weights().unknown(),
+                            count.effectiveSize(),
+                            count.unknown() - doubts.silentPrimary() - doubts.weakerWrite(),
+                            doubts.silentPrimary(),
+                            doubts.weakerWrite(),
+                            count.readsToDecide(0.01)));
+        }
+
+        private static double percent(double share) {
+            return BigDecimal.valueOf(100 * share)
+                    .round(new MathContext(2, RoundingMode.UP))
+                    .doubleValue();
+        }
+
+        /** The share of the reads that are known to be stale. */
+        public double stalePercent() {
+            return estimate == null
+                    ? 100.0 * stale / checked
+                    : 100 * estimate.staleReads / estimate.reads;
+        }
+
+        private ReadCheckCount toCount() {
+            Estimate sums = Objects.requireNonNull(estimate);
+            return new ReadCheckCount(
+                    new ReadCheckCount.Setting(bucket, n, w, r, trial),
+                    checked,
+                    stale,
+                    unknown,
+                    Objects.requireNonNullElse(oldestMissedMillis, Freshness.NO_AGE),
+                    new ReadCheckCount.Doubts(sums.silentPrimary, sums.weakerWrite, 0),
+                    new ReadCheckCount.Weights(
+                            sums.reads,
+                            sums.reads * sums.reads / sums.effectiveChecks,
+                            sums.staleReads,
+                            sums.unknownReads,
+                            0));
         }
     }
+
+    /**
+     * What the checks say about all reads. Each check stands for more of them under heavy traffic.
+     *
+     * @param effectiveChecks how many checks with one probability would tell as much
+     * @param silentQuorum like the next two, the unknown checks with this {@link Freshness.Doubt}
+     * @param readsNeeded how many more fresh reads would show 99%, or 0 if that is decided
+     */
+    public record Estimate(
+            double reads,
+            double staleReads,
+            double unknownReads,
+            double effectiveChecks,
+            long silentQuorum,
+            long silentPrimary,
+            long weakerWrite,
+            long readsNeeded) {}
 
     /**
      * Sums the members' reports.
@@ -83,11 +141,7 @@ public record Staleness(
         List<ReadCheckReport> received =
                 reports.values().stream().filter(report -> report != null).toList();
         List<ReadCheckCount> counts =
-                ReadCheckCount.sum(
-                                received.stream()
-                                        .flatMap(report -> report.counts().stream())
-                                        .toList())
-                        .stream()
+                ReadCheckReport.combine(received).stream()
                         .filter(count -> mayRead.test(count.setting().bucket()))
                         .toList();
         return new Staleness(
@@ -130,15 +184,7 @@ public record Staleness(
     @Nullable Row sum(String bucket, int n, int r, int w) {
         return rows.stream()
                 .filter(row -> row.bucket.equals(bucket) && row.n == n && row.r == r && row.w == w)
-                .map(row ->
-                        new ReadCheckCount(
-                                new ReadCheckCount.Setting(bucket, n, w, r, row.trial),
-                                row.checked,
-                                row.stale,
-                                row.unknown,
-                                row.oldestMissedMillis == null
-                                        ? Freshness.NO_AGE
-                                        : row.oldestMissedMillis))
+                .map(Row::toCount)
                 .reduce((sent, tried) -> tried.plus(sent))
                 .map(Row::of)
                 .orElse(null);

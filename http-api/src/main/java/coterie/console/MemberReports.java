@@ -63,17 +63,28 @@ public final class MemberReports {
 
         /** A topic whose reports have the same fields in every version. */
         public Topic(String name, Class<T> type) {
-            this(name, type, Map.of(), TIMEOUT);
+            this(name, type, Map.of());
+        }
+
+        public Topic(String name, Class<T> type, Map<String, Object> defaultsForNewerFields) {
+            this(name, type, defaultsForNewerFields, TIMEOUT);
         }
 
         /** Reads a report, and supplies the added fields that an older member omits. */
-        T read(String text) throws JsonProcessingException {
+        public T read(String text) throws JsonProcessingException {
             JsonNode report = JSON.readTree(text);
-            if (report instanceof ObjectNode fields) {
-                defaultsForNewerFields.forEach(
-                        (field, value) -> fields.putIfAbsent(field, JSON.valueToTree(value)));
-            }
+            defaultsForNewerFields.forEach((path, value) -> supply(report, path, value));
             return JSON.treeToValue(report, type);
+        }
+
+        /** The path {@code list/field} stands for that field of each element. */
+        private static void supply(JsonNode parent, String path, Object value) {
+            String[] parts = path.split("/", 2);
+            if (parts.length == 2) {
+                parent.path(parts[0]).forEach(element -> supply(element, parts[1], value));
+            } else if (parent instanceof ObjectNode fields) {
+                fields.putIfAbsent(path, JSON.valueToTree(value));
+            }
         }
     }
 

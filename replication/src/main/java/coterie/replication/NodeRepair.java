@@ -90,9 +90,18 @@ public final class NodeRepair {
     public void reportReadChecks(Consumer<ReadCheckReport> listener) {
         int percent = shards.first().context().settings().readCheckPercent();
         List<ReadCheckCount> counts = new ArrayList<>();
+        SortedSet<String> weakened = new TreeSet<>();
         shards.visitInTurn(
-                shard -> counts.addAll(shard.coordinator().readChecks().counts()),
-                () -> listener.accept(new ReadCheckReport(percent, ReadCheckCount.sum(counts))));
+                shard -> {
+                    counts.addAll(shard.coordinator().readChecks().counts());
+                    weakened.addAll(shard.coordinator().readChecks().weakened());
+                },
+                () ->
+                        listener.accept(
+                                new ReadCheckReport(
+                                        percent,
+                                        ReadCheckCount.sum(counts),
+                                        List.copyOf(weakened))));
     }
 
     /** The progress of the latest round of anti-entropy repair. */

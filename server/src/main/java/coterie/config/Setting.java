@@ -314,7 +314,7 @@ public enum Setting {
             "reads.check-percent",
             Topic.OPERATION,
             Range.numbers(0, 100).withDefault("1"),
-            "the percentage of reads that are compared with all primaries, to measure staleness"),
+            "the least percentage of reads that are compared with all primaries, to measure staleness; 0 is off"),
     DYNAMODB_ECHO_OPTIONS(
             "dynamodb.echo-options",
             Topic.OPERATION,

@@ -39,6 +39,7 @@ final class NodeMetrics implements EventListener {
     private final Map<Event, LongAdder> counts = new EnumMap<>(Event.class);
 
     private final Map<Freshness.Result, Counter> readChecks = new EnumMap<>(Freshness.Result.class);
+    private final Counter silentQuorums;
     private final Timer missedWrites;
 
     NodeMetrics(MeterRegistry registry) {
@@ -59,6 +60,10 @@ final class NodeMetrics implements EventListener {
                             "result",
                             label));
         }
+        silentQuorums =
+                meters.counter(
+                        "coterie.read.checks.silent.quorum",
+                        "Unknown read checks in which enough nodes to acknowledge a write were silent");
         missedWrites =
                 meters.timer(
                         "coterie.read.missed.write.age",
@@ -71,6 +76,9 @@ final class NodeMetrics implements EventListener {
     @Override
     public void recordReadCheck(GetRequest read, Freshness freshness) {
         Objects.requireNonNull(readChecks.get(freshness.result())).increment();
+        if (freshness.doubt() == Freshness.Doubt.SILENT_QUORUM) {
+            silentQuorums.increment();
+        }
         if (freshness.missedMillis() != Freshness.NO_AGE) {
             missedWrites.record(Duration.ofMillis(freshness.missedMillis()));
         }

@@ -5,8 +5,10 @@ import coterie.cli.options.DocumentCommand;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
 import coterie.replication.api.ReadCheckCount;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -51,6 +53,26 @@ public final class StalenessCommand extends DocumentCommand<Staleness> {
                     .lines()
                     .forEach(console::line);
         }
+        if (staleness.checkPercents().stream().anyMatch(percent -> percent < 100)
+                && staleness.rows().stream().anyMatch(row -> row.estimate() != null)) {
+            console.line("light traffic is checked more often; AT MOST allows for that");
+        }
+        note(
+                console,
+                "unknown, because enough nodes to acknowledge a write were silent",
+                named(staleness, Staleness.Estimate::silentQuorum));
+        note(
+                console,
+                "unknown, because a primary of a sloppy bucket was silent",
+                named(staleness, Staleness.Estimate::silentPrimary));
+        note(
+                console,
+                "unknown, because callers write with a weaker quorum than the bucket's",
+                named(staleness, Staleness.Estimate::weakerWrite));
+        note(
+                console,
+                "further reads needed to show 99% fresh",
+                named(staleness, Staleness.Estimate::readsNeeded));
         note(console, "not reporting, because they are down or older", staleness.notReporting());
         note(console, "not checked while their n or w changes", staleness.paused());
         note(console, "counted since their n or w has changed", staleness.restarted());
@@ -58,6 +80,28 @@ public final class StalenessCommand extends DocumentCommand<Staleness> {
             console.line(
                     "sloppy and local reads are compared only with the primaries of their region");
         }
+    }
+
+    /** Names the rows in which the figure is not 0, each with that figure. */
+    private static List<String> named(
+            Staleness staleness, ToLongFunction<Staleness.Estimate> figure) {
+        List<String> names = new ArrayList<>();
+        for (Staleness.Row row : staleness.rows()) {
+            Staleness.Estimate estimate = row.estimate();
+            if (estimate != null && figure.applyAsLong(estimate) > 0) {
+                names.add(
+                        figure.applyAsLong(estimate)
+                                + " in "
+                                + (isOther(row)
+                                        ? "(other)"
+                                        : "%s with R = %s%s"
+                                                .formatted(
+                                                        row.bucket(),
+                                                        row.r(),
+                                                        row.trial() ? " (trial)" : "")));
+            }
+        }
+        return names;
     }
 
     private static boolean isOther(Staleness.Row row) {

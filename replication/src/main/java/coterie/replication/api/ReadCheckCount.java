@@ -12,7 +12,13 @@ import java.util.TreeMap;
  * @param missedMillis the age of the oldest missed write, or {@link Freshness#NO_AGE}
  */
 public record ReadCheckCount(
-        Setting setting, long checked, long stale, long unknown, long missedMillis) {
+        Setting setting,
+        long checked,
+        long stale,
+        long unknown,
+        long missedMillis,
+        Doubts doubts,
+        Weights weights) {
 
     /** Enough for 200 buckets with two trials each. */
     public static final int MAX_SETTINGS = 600;
@@ -45,13 +51,95 @@ public record ReadCheckCount(
         }
     }
 
-    public static ReadCheckCount of(Setting setting, Freshness freshness) {
+    /**
+     * The checks by their {@link Freshness.Doubt}. The other unknown ones had a silent quorum.
+     *
+     * @param weakerWrite the checks that were made unknown by {@link #withDoubtsAsUnknown}
+     * @param open the checks that count as fresh, unless a caller has weakened a write
+     */
+    public record Doubts(long silentPrimary, long weakerWrite, long open) {
+        public static final Doubts NONE = new Doubts(0, 0, 0);
+
+        Doubts plus(Doubts other) {
+            return new Doubts(
+                    silentPrimary + other.silentPrimary,
+                    weakerWrite + other.weakerWrite,
+                    open + other.open);
+        }
+    }
+
+    /**
+     * The numbers of reads for which the checks stand.
+     *
+     * @param squares the sum of each check's weight squared
+     */
+    public record Weights(double all, double squares, double stale, double unknown, double open) {
+        /** What releases before 0.9 report. They check all reads with one probability. */
+        public static final Weights NONE = new Weights(0, 0, 0, 0, 0);
+
+        Weights plus(Weights other) {
+            return new Weights(
+                    all + other.all,
+                    squares + other.squares,
+                    stale + other.stale,
+                    unknown + other.unknown,
+                    open + other.open);
+        }
+    }
+
+    /** Creates a count without weights, as older releases report it. */
+    public ReadCheckCount(
+            Setting setting, long checked, long stale, long unknown, long missedMillis) {
+        this(setting, checked, stale, unknown, missedMillis, Doubts.NONE, Weights.NONE);
+    }
+
+    /**
+     * @param percent the probability with which the read was checked
+     */
+    public static ReadCheckCount of(Setting setting, Freshness freshness, int percent) {
+        return new ReadCheckCount(
+                        setting,
+                        1,
+                        freshness.result() == Freshness.Result.STALE ? 1 : 0,
+                        freshness.result() == Freshness.Result.UNKNOWN ? 1 : 0,
+                        freshness.missedMillis(),
+                        new Doubts(
+                                freshness.doubt() == Freshness.Doubt.SILENT_PRIMARY ? 1 : 0,
+                                0,
+                                freshness.doubt() == Freshness.Doubt.WEAKER_WRITE ? 1 : 0),
+                        Weights.NONE)
+                .weightedIfMissing(percent);
+    }
+
+    ReadCheckCount weightedIfMissing(int percent) {
+        if (weights.all > 0) {
+            return this;
+        }
+        double each = 100.0 / Math.max(1, percent);
+        Weights uniform =
+                new Weights(
+                        each * checked,
+                        each * each * checked,
+                        each * stale,
+                        each * unknown,
+                        each * doubts.open);
+        return new ReadCheckCount(setting, checked, stale, unknown, missedMillis, doubts, uniform);
+    }
+
+    ReadCheckCount withDoubtsAsUnknown() {
         return new ReadCheckCount(
                 setting,
-                1,
-                freshness.result() == Freshness.Result.STALE ? 1 : 0,
-                freshness.result() == Freshness.Result.UNKNOWN ? 1 : 0,
-                freshness.missedMillis());
+                checked,
+                stale,
+                unknown + doubts.open,
+                missedMillis,
+                new Doubts(doubts.silentPrimary, doubts.weakerWrite + doubts.open, 0),
+                new Weights(
+                        weights.all,
+                        weights.squares,
+                        weights.stale,
+                        weights.unknown + weights.open,
+                        0));
     }
 
     /** Keeps this count's setting. */
@@ -61,7 +149,9 @@ public record ReadCheckCount(
                 checked + other.checked,
                 stale + other.stale,
                 unknown + other.unknown,
-                Math.max(missedMillis, other.missedMillis));
+                Math.max(missedMillis, other.missedMillis),
+                doubts.plus(other.doubts),
+                weights.plus(other.weights));
     }
 
     /**
@@ -74,7 +164,8 @@ public record ReadCheckCount(
         } else if (!setting.trial()) {
             sums.merge(
                     Setting.OTHER,
-                    new ReadCheckCount(Setting.OTHER, checked, stale, unknown, missedMillis),
+                    new ReadCheckCount(
+                            Setting.OTHER, checked, stale, unknown, missedMillis, doubts, weights),
                     ReadCheckCount::plus);
         }
     }
@@ -88,8 +179,35 @@ public record ReadCheckCount(
 
     /** The upper end of the Wilson interval of the share of reads that are stale or unknown. */
     public double upperBound() {
-        double failures = (double) stale + unknown;
-        double spread = Z * Math.sqrt(failures * (checked - failures) / checked + Z * Z / 4);
-        return Math.min(1, (failures + Z * Z / 2 + spread) / (checked + Z * Z));
+        return Math.min(1, intervalEnd(Z));
+    }
+
+    /**
+     * How many more fresh reads would bring the upper bound down to this share. Returns 0 if the
+     * interval already lies on one side of it.
+     */
+    public long readsToDecide(double share) {
+        if (upperBound() <= share || intervalEnd(-Z) > share) {
+            return 0;
+        }
+        // The interval ends at the share if (n·share − failures)² = Z²·n·share·(1 − share).
+        double half = failures() + Z * Z * (1 - share) / 2;
+        double size = (half + Math.sqrt(half * half - failures() * failures())) / share;
+        return (long) Math.ceil((size / effectiveSize() - 1) * weights.all);
+    }
+
+    private double intervalEnd(double z) {
+        double size = effectiveSize();
+        double variance = Math.max(0, failures() * (size - failures()) / size);
+        return (failures() + z * z / 2 + z * Math.sqrt(variance + z * z / 4)) / (size + z * z);
+    }
+
+    /** The number of checks with equal weights that would tell as much (Kish, 1965). */
+    public double effectiveSize() {
+        return weights.all * weights.all / weights.squares;
+    }
+
+    private double failures() {
+        return effectiveSize() * (weights.stale + weights.unknown) / weights.all;
     }
 }

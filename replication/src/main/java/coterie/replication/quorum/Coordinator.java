@@ -133,8 +133,10 @@ public final class Coordinator {
             Consumer<ReadOutcome> respond =
                     withVisibleSiblings(
                             bucket, shard.requestLimiter().releaseOnCompletion(listener));
-            if (drawsCheck(request, bucket)) {
-                ReadCheck check = new ReadCheck(shard, request, quorum, bucket, readChecks);
+            int percent = checkPercent(request, bucket);
+            if (percent > 0 && shard.environment().random().nextInt(100) < percent) {
+                ReadCheck check =
+                        new ReadCheck(shard, request, quorum, bucket, readChecks, percent);
                 check.start(replica);
                 respond = respond.andThen(check::onResponse);
             }
@@ -152,14 +154,27 @@ public final class Coordinator {
      * A check judges a read by its bucket's n and w. Sessions, which feeds use too, cannot choose a
      * lower R.
      */
-    private boolean drawsCheck(GetRequest request, BucketProperties bucket) {
+    private int checkPercent(GetRequest request, BucketProperties bucket) {
         int percent = shard.settings().readCheckPercent();
         return percent > 0
-                && shard.environment().random().nextInt(100) < percent
-                && request.n() == null
-                && !request.overlapsWrites()
-                && request.kind() != Quorum.Kind.SESSION
-                && !bucket.quorumChange().isInProgress();
+                        && request.n() == null
+                        && !request.overlapsWrites()
+                        && request.kind() != Quorum.Kind.SESSION
+                        && !bucket.quorumChange().isInProgress()
+                ? readChecks.nextPercent(request.key().bucket(), percent)
+                : 0;
+    }
+
+    /**
+     * Whether fewer of the bucket's primaries may acknowledge the write than read checks assume.
+     */
+    private static boolean isWeakened(QuorumSpec write, BucketProperties bucket, int memberCount) {
+        Quorum own = write.resolve(memberCount);
+        int n = Math.min(bucket.n(), memberCount);
+        return own.required() - Math.max(0, own.n() - n) < bucket.w().cappedAt(n).resolve(n)
+                || (own.kind() != bucket.kind()
+                        && own.kind().usesLocalList()
+                        && bucket.kind() != Quorum.Kind.SLOPPY);
     }
 
     private int listSize(Quorum.@Nullable Kind requested, BucketProperties bucket) {
@@ -287,6 +302,10 @@ public final class Coordinator {
                 && shard.requestLimiter().admitOrReject(listener)) {
             Consumer<WriteOutcome> trackedListener =
                     shard.requestLimiter().releaseOnCompletion(listener);
+            if ((options.n() != null || options.w() != null || options.kind() != null)
+                    && isWeakened(quorum, bucket, memberCount)) {
+                readChecks.onWeakenedWrite(request.key().bucket());
+            }
             QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), options.n());
             if (ReadBeforeWrite.isNeeded(request, quorum, bucket)) {
                 new ReadBeforeWrite(this, request, quorum, rules, trackedListener).start();

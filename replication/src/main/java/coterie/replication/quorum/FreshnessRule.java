@@ -10,31 +10,75 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 
 /**
- * Decides whether a read was stale, from the records of the primaries that it did not use.
+ * Decides whether a read was stale, from the records of the nodes that it did not use.
  *
- * <p>A write that {@code w} primaries had acknowledged before the read is on {@code w} of those, or
- * the read would have found it. Each of them is ahead or silent, so the read never counts as fresh.
+ * <p>A write that {@code w} nodes had acknowledged before the read is on {@code w} of those, or the
+ * read would have found it. Each of them is ahead or silent, so the read never counts as fresh. In
+ * a sloppy bucket, they may be fallbacks.
  *
  * @param w the number of acknowledgements that the bucket's writes need
+ * @param isSloppy whether fallbacks may acknowledge the bucket's writes
  * @param startMillis the wall clock when the read began
  * @param expiryMillis the instant at which all records are compared
  */
-record FreshnessRule(int w, boolean lastWriteWins, long startMillis, long expiryMillis) {
+record FreshnessRule(
+        int w, boolean isSloppy, boolean lastWriteWins, long startMillis, long expiryMillis) {
+
+    /**
+     * Some of the nodes that the read did not use.
+     *
+     * @param records of those that have replied
+     * @param silent how many more there are
+     */
+    record Others(List<Siblings> records, int silent) {
+        static final Others NONE = new Others(List.of(), 0);
+    }
+
+    /**
+     * @param undecided the nodes that are silent, or whose records cannot be compared
+     */
+    private record Comparison(int ahead, int undecided, long missedMillis) {
+        Comparison plus(Comparison other) {
+            return new Comparison(
+                    ahead + other.ahead,
+                    undecided + other.undecided,
+                    Math.max(missedMillis, other.missedMillis));
+        }
+    }
 
     /** What a client sees. Contexts are left out, because purging makes them differ harmlessly. */
     private record View(List<Dot> values, MapView map) {}
 
     /**
      * @param result the merged record that the read has found
-     * @param others the records of the other primaries
-     * @param silent how many more primaries there are
-     * @param isGuaranteed whether the read is strict and overlaps {@code w}
+     * @param overlapsPrimaries whether the read is strict and overlaps {@code w}
      */
-    Freshness judge(Siblings result, List<Siblings> others, int silent, boolean isGuaranteed) {
+    Freshness judge(
+            Siblings result, Others primaries, Others fallbacks, boolean overlapsPrimaries) {
+        Comparison ofPrimaries = compare(result, primaries);
+        Comparison ofAll = ofPrimaries.plus(compare(result, fallbacks));
+        Comparison counted = isSloppy ? ofAll : ofPrimaries;
+        boolean isGuaranteed = overlapsPrimaries && !isSloppy;
+        // A write on fewer nodes is still in flight, unless the others have lost or never had it.
+        if (counted.ahead >= w || (!isGuaranteed && counted.missedMillis > Lag.IN_FLIGHT_MILLIS)) {
+            return Freshness.stale(counted.missedMillis);
+        }
+        if (counted.ahead + counted.undecided >= w) {
+            return Freshness.of(Freshness.Doubt.SILENT_QUORUM);
+        }
+        if (isSloppy && ofPrimaries.undecided > 0) {
+            return Freshness.of(Freshness.Doubt.SILENT_PRIMARY);
+        }
+        return ofAll.ahead + ofAll.undecided > 0
+                ? Freshness.of(Freshness.Doubt.WEAKER_WRITE)
+                : Freshness.FRESH;
+    }
+
+    private Comparison compare(Siblings result, Others others) {
         int ahead = 0;
-        int undecided = silent;
+        int undecided = others.silent;
         long missedMillis = Freshness.NO_AGE;
-        for (Siblings other : others) {
+        for (Siblings other : others.records) {
             if (result.context().covers(other.context())) {
                 continue;
             }
@@ -48,11 +92,7 @@ record FreshnessRule(int w, boolean lastWriteWins, long startMillis, long expiry
                 undecided++;
             }
         }
-        // A write on fewer primaries is still in flight, unless fallbacks have acknowledged it.
-        if (ahead >= w || (!isGuaranteed && missedMillis > Lag.IN_FLIGHT_MILLIS)) {
-            return new Freshness(Freshness.Result.STALE, missedMillis);
-        }
-        return ahead + undecided >= w ? Freshness.UNKNOWN : Freshness.FRESH;
+        return new Comparison(ahead, undecided, missedMillis);
     }
 
     private Siblings visible(Siblings record) {

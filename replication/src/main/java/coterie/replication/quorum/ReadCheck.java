@@ -3,6 +3,7 @@ package coterie.replication.quorum;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Freshness;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadCheckCount;
 import coterie.replication.api.ReadOutcome;
@@ -15,21 +16,27 @@ import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.Target;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queries all primaries beside a client's read, and counts whether that read was stale, and whether
- * it would have been with a lower R. It never affects the response, and repairs nothing.
+ * Queries all primaries and the likeliest fallbacks beside a client's read, and counts whether that
+ * read was stale, and whether it would have been with a lower R. It never affects the response, and
+ * repairs nothing.
  */
 final class ReadCheck extends Operation<Void> {
 
@@ -37,11 +44,15 @@ final class ReadCheck extends Operation<Void> {
     private final QuorumSpec quorum;
     private final BucketProperties bucket;
     private final ReadCheckLog log;
+    private final int percent;
     private final long startMillis;
     private final Epoch epoch;
 
     /** The verified replies, or null, in the order in which a read would ask for them. */
     private final Map<NodeId, @Nullable Siblings> records = new LinkedHashMap<>();
+
+    /** The hints of the other members that may have acknowledged a write, or null while silent. */
+    private final Map<NodeId, @Nullable Siblings> hints = new TreeMap<>();
 
     private final Set<NodeId> awaited = new TreeSet<>();
     private long recordBytes;
@@ -50,17 +61,22 @@ final class ReadCheck extends Operation<Void> {
     /** Judges the read, once it has responded. */
     private @Nullable Runnable judgement;
 
+    /**
+     * @param percent the probability with which this read was chosen
+     */
     ReadCheck(
             ShardContext shard,
             GetRequest request,
             QuorumSpec quorum,
             BucketProperties bucket,
-            ReadCheckLog log) {
+            ReadCheckLog log,
+            int percent) {
         super(shard, PeerMonitor.UNRESPONSIVE_AFTER_NANOS, _ -> {});
         this.request = request;
         this.quorum = quorum;
         this.bucket = bucket;
         this.log = log;
+        this.percent = percent;
         this.startMillis = shard.environment().wallMillis();
         this.epoch = shard.epoch();
     }
@@ -78,26 +94,47 @@ final class ReadCheck extends Operation<Void> {
         armDeadline();
         List<NodeId> primaries = shard().peers().rank(primaries());
         primaries.forEach(node -> records.put(node, null));
-        awaited.addAll(primaries);
+        possibleFallbacks(primaries).forEach(node -> hints.put(node, null));
+        List<NodeId> nodes = Stream.concat(primaries.stream(), hints.keySet().stream()).toList();
+        awaited.addAll(nodes);
         int n = primaries.size();
         int r = quorum.resolve(n).required();
-        for (NodeId node : primaries) {
+        for (NodeId node : nodes) {
+            LongFunction<PeerRequest.Read> read =
+                    id ->
+                            new PeerRequest.Read(
+                                    id, epoch, request.key(), n, r, hints.containsKey(node));
             if (node.equals(shard().self())) {
-                replica.read(read(0, n, r), reply -> onReply(node, reply));
-            } else if (shard().isResponsive(node) && !shard().environment().isCongested(node)) {
-                call(
-                        node,
-                        id -> read(id, n, r),
-                        reply -> onReply(node, reply),
-                        _ -> stopAwaiting(node));
+                replica.read(read.apply(0), reply -> onReply(node, reply));
+            } else if (canAsk(node)) {
+                call(node, read::apply, reply -> onReply(node, reply), _ -> stopAwaiting(node));
             } else {
                 stopAwaiting(node);
             }
         }
     }
 
-    private PeerRequest.Read read(long id, int n, int r) {
-        return new PeerRequest.Read(id, epoch, request.key(), n, r, false);
+    private boolean canAsk(NodeId node) {
+        return shard().isResponsive(node) && !shard().environment().isCongested(node);
+    }
+
+    /**
+     * A write takes the first fallbacks that its coordinator can reach. These are the first of the
+     * list, unless it was cut off with others, which this node then could not reach either.
+     */
+    private List<NodeId> possibleFallbacks(List<NodeId> primaries) {
+        PartitionId partition = shard().rings().partitionOf(request.key());
+        List<NodeId> possible = new ArrayList<>();
+        int first = primaries.size();
+        for (NodeId node : shard().placement().readList(partition, 1, Quorum.Kind.SLOPPY).all()) {
+            if (!node.equals(shard().self()) && !shard().isResponsive(node)) {
+                log.onSilent(node);
+            }
+            if (!primaries.contains(node) && (log.wasSilent(node) || first-- > 0)) {
+                possible.add(node);
+            }
+        }
+        return possible;
     }
 
     private List<NodeId> primaries() {
@@ -112,17 +149,23 @@ final class ReadCheck extends Operation<Void> {
         if (hasEnded()) {
             return;
         }
-        if (reply.verified() && !reply.isLost() && !reply.isUndecided()) {
-            records.put(from, reply.record().siblings());
+        boolean isFallback = hints.containsKey(from);
+        if (isFallback || (reply.verified() && !reply.isLost() && !reply.isUndecided())) {
+            (isFallback ? hints : records).put(from, reply.record().siblings());
             recordBytes += reply.record().siblings().heapBytes();
             reserveMemory(recordBytes);
         }
         if (hasMemoryToAwaitLateReplies()) {
             stopAwaiting(from);
         } else {
-            records.clear();
-            endWithoutResult();
+            forgetReplies();
         }
+    }
+
+    private void forgetReplies() {
+        records.clear();
+        hints.replaceAll((_, _) -> null);
+        endWithoutResult();
     }
 
     private void stopAwaiting(NodeId node) {
@@ -163,8 +206,7 @@ final class ReadCheck extends Operation<Void> {
         }
         if (!epoch.equals(shard().epoch())) {
             // The read has restarted with other primaries.
-            records.clear();
-            endWithoutResult();
+            forgetReplies();
         }
         List<NodeId> primaries = primaries();
         if (hasEnded()) {
@@ -181,6 +223,7 @@ final class ReadCheck extends Operation<Void> {
         FreshnessRule rule =
                 new FreshnessRule(
                         w,
+                        bucket.kind() == Quorum.Kind.SLOPPY,
                         bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS,
                         startMillis,
                         shard().expiryCutoffMillis());
@@ -191,37 +234,48 @@ final class ReadCheck extends Operation<Void> {
                 unused.remove(target.node());
             }
         }
-        List<Siblings> others = unused.stream().map(records::get).filter(Objects::nonNull).toList();
         Freshness freshness =
                 rule.judge(
                         read.siblings(),
-                        others,
-                        unused.size() - others.size(),
+                        others(unused, records),
+                        others(hints.keySet(), hints),
                         !quorum.isSloppy() && r + w > n);
         shard().recordReadCheck(request, freshness);
         String name = request.key().bucket();
-        log.add(new ReadCheckCount.Setting(name, n, w, r, false), freshness);
+        log.add(new ReadCheckCount.Setting(name, n, w, r, false), freshness, percent);
         for (int trialR = 1; trialR + w <= n; trialR++) {
             if (trialR != r) {
                 log.add(
                         new ReadCheckCount.Setting(name, n, w, trialR, true),
-                        trial(rule, trialR, n));
+                        trial(rule, trialR, n),
+                        percent);
             }
         }
+    }
+
+    private static FreshnessRule.Others others(
+            Collection<NodeId> nodes, Map<NodeId, @Nullable Siblings> replies) {
+        List<Siblings> received =
+                nodes.stream().map(replies::get).filter(Objects::nonNull).toList();
+        return new FreshnessRule.Others(received, nodes.size() - received.size());
     }
 
     /** Judges the read that would have used the first {@code r} primaries. */
     private Freshness trial(FreshnessRule rule, int r, int n) {
         List<Siblings> replies = records.values().stream().filter(Objects::nonNull).toList();
         if (replies.size() < r) {
-            return Freshness.UNKNOWN;
+            return Freshness.of(Freshness.Doubt.SILENT_QUORUM);
         }
         try {
             Siblings result = replies.stream().limit(r).reduce(Siblings::merge).orElseThrow();
             return rule.judge(
-                    result, replies.subList(r, replies.size()), n - replies.size(), false);
+                    result,
+                    new FreshnessRule.Others(
+                            replies.subList(r, replies.size()), n - replies.size()),
+                    others(hints.keySet(), hints),
+                    false);
         } catch (DivergedException _) {
-            return Freshness.UNKNOWN;
+            return Freshness.of(Freshness.Doubt.SILENT_QUORUM);
         }
     }
 }

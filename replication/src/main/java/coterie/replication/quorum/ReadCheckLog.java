@@ -2,16 +2,23 @@ package coterie.replication.quorum;
 
 import coterie.replication.api.Freshness;
 import coterie.replication.api.ReadCheckCount;
+import coterie.replication.api.ReadCheckReport;
+import coterie.ring.NodeId;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
-/** The results of a shard's read checks in the last {@value #WINDOW_MINUTES} minutes. */
+/**
+ * The results of a shard's read checks in the last {@value #WINDOW_MINUTES} minutes, and what else
+ * of that time the checks depend on.
+ */
 public final class ReadCheckLog {
 
     public static final int WINDOW_MINUTES = 15;
+
+    static final int MAX_WEAKENED = 200;
 
     private static final long MINUTE_NANOS = 60_000_000_000L;
 
@@ -20,14 +27,48 @@ public final class ReadCheckLog {
     private final SortedMap<Long, Map<ReadCheckCount.Setting, ReadCheckCount>> byMinute =
             new TreeMap<>();
 
+    private final Map<String, Long> weakenedInMinute = new TreeMap<>();
+    private final Map<NodeId, Long> silentInMinute = new TreeMap<>();
+    private final ReadCheckSampler sampler = new ReadCheckSampler();
+
     ReadCheckLog(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.originNanos = nanoClock.getAsLong();
     }
 
-    void add(ReadCheckCount.Setting setting, Freshness freshness) {
-        ReadCheckCount.of(setting, freshness)
+    /** See {@link ReadCheckSampler#nextPercent}. */
+    int nextPercent(String bucket, int configuredPercent) {
+        return sampler.nextPercent(bucket, configuredPercent, minute());
+    }
+
+    /**
+     * @param percent the probability with which the read was checked
+     */
+    void add(ReadCheckCount.Setting setting, Freshness freshness, int percent) {
+        ReadCheckCount.of(setting, freshness, percent)
                 .addTo(byMinute.computeIfAbsent(dropOldMinutes(), _ -> new TreeMap<>()));
+    }
+
+    void onSilent(NodeId member) {
+        silentInMinute.put(member, minute());
+    }
+
+    /** Whether a check within the window has found the member silent. It may still hold hints. */
+    boolean wasSilent(NodeId member) {
+        return silentInMinute.containsKey(member);
+    }
+
+    void onWeakenedWrite(String bucket) {
+        boolean fits =
+                weakenedInMinute.size() < MAX_WEAKENED || weakenedInMinute.containsKey(bucket);
+        weakenedInMinute.put(fits ? bucket : ReadCheckCount.Setting.OTHER.bucket(), minute());
+    }
+
+    /** See {@link ReadCheckReport#weakened}. */
+    public List<String> weakened() {
+        long firstMinute = minute() - WINDOW_MINUTES + 1;
+        weakenedInMinute.values().removeIf(minute -> minute < firstMinute);
+        return List.copyOf(weakenedInMinute.keySet());
     }
 
     public List<ReadCheckCount> counts() {
@@ -38,8 +79,13 @@ public final class ReadCheckLog {
 
     /** Returns the current minute. */
     private long dropOldMinutes() {
-        long minute = (nanoClock.getAsLong() - originNanos) / MINUTE_NANOS;
+        long minute = minute();
         byMinute.headMap(minute - WINDOW_MINUTES + 1).clear();
+        silentInMinute.values().removeIf(last -> last <= minute - WINDOW_MINUTES);
         return minute;
+    }
+
+    private long minute() {
+        return (nanoClock.getAsLong() - originNanos) / MINUTE_NANOS;
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Freshness;
 import coterie.replication.api.Freshness.Result;
+import coterie.replication.quorum.FreshnessRule.Others;
 import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
 import coterie.storage.version.Actor;
@@ -15,8 +16,8 @@ import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
-import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,29 +35,62 @@ class FreshnessRuleTest {
     }
 
     private static Result judge(Siblings result, Siblings other, boolean lastWriteWins) {
-        return new FreshnessRule(2, lastWriteWins, NOW, NOW)
-                .judge(result, List.of(other, other), 0, false)
+        return new FreshnessRule(2, true, lastWriteWins, NOW, NOW)
+                .judge(result, new Others(List.of(other, other), 0), Others.NONE, false)
                 .result();
     }
 
+    /** A node is A if it is ahead by a new write, O by an old one, S if silent, and = otherwise. */
     @ParameterizedTest
     @CsvSource({
-        "2, 0, 5, false, STALE",
-        "1, 0, 3000, false, FRESH",
-        "1, 0, 3001, false, STALE",
-        "1, 0, 3001, true, FRESH",
-        "1, 1, 5, false, UNKNOWN",
-        "0, 2, 5, false, UNKNOWN",
-        "0, 1, 5, false, FRESH"
+        "strict, AA, '', false, STALE,",
+        "strict, A=, '', false, FRESH, WEAKER_WRITE",
+        "strict, O=, '', false, STALE,",
+        "strict, O, '', true, FRESH, WEAKER_WRITE",
+        "strict, AS, '', false, UNKNOWN, SILENT_QUORUM",
+        "strict, SS, '', false, UNKNOWN, SILENT_QUORUM",
+        "strict, S, SS, true, FRESH, WEAKER_WRITE",
+        "strict, =, OO, true, FRESH, WEAKER_WRITE",
+        "sloppy, ==, ==, false, FRESH,",
+        "sloppy, O, '', true, STALE,",
+        "sloppy, S, '', true, UNKNOWN, SILENT_PRIMARY",
+        "sloppy, S, S=, false, UNKNOWN, SILENT_QUORUM",
+        "sloppy, =, SS, false, UNKNOWN, SILENT_QUORUM",
+        "sloppy, =, AS, false, UNKNOWN, SILENT_QUORUM",
+        "sloppy, =, AA, false, STALE,",
+        "sloppy, A, A=, false, STALE,",
+        "sloppy, =, S=, false, FRESH, WEAKER_WRITE"
     })
-    void readIsStaleIfWPrimariesAreAheadOrOneByAnOldWrite(
-            int ahead, int silent, long ageMillis, boolean isGuaranteed, Result expected) {
-        List<Siblings> others = Collections.nCopies(ahead, write(OLD, 2, NOW - ageMillis, VALUE));
+    void readIsFreshOnlyIfTheOtherNodesCannotHaveAcknowledgedAWrite(
+            String bucket,
+            String primaries,
+            String fallbacks,
+            boolean overlaps,
+            Result result,
+            Freshness.@Nullable Doubt doubt) {
+        Freshness freshness =
+                new FreshnessRule(2, bucket.equals("sloppy"), false, NOW, NOW)
+                        .judge(OLD, others(primaries), others(fallbacks), overlaps);
 
-        assertThat(new FreshnessRule(2, false, NOW, NOW).judge(OLD, others, silent, isGuaranteed))
+        long ageMillis = primaries.contains("O") ? 3_001 : 3_000;
+        assertThat(freshness)
                 .isEqualTo(
                         new Freshness(
-                                expected, expected == Result.STALE ? ageMillis : Freshness.NO_AGE));
+                                result,
+                                result == Result.STALE ? ageMillis : Freshness.NO_AGE,
+                                doubt));
+    }
+
+    private static Others others(String nodes) {
+        List<Siblings> records =
+                nodes.replace("S", "")
+                        .chars()
+                        .mapToObj(node ->
+                                node == '='
+                                        ? OLD
+                                        : write(OLD, 2, NOW - (node == 'O' ? 3_001 : 3_000), VALUE))
+                        .toList();
+        return new Others(records, nodes.length() - records.size());
     }
 
     @Test

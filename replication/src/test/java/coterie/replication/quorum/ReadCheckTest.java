@@ -186,7 +186,7 @@ class ReadCheckTest {
         AtomicLong minutes = new AtomicLong(-7);
         ReadCheckLog log = new ReadCheckLog(() -> minutes.get() * 60_000_000_000L);
         for (int i = 0; i < ReadCheckCount.MAX_SETTINGS + 5; i++) {
-            log.add(new ReadCheckCount.Setting("b" + i, 3, 2, 2, false), Freshness.FRESH);
+            log.add(new ReadCheckCount.Setting("b" + i, 3, 2, 2, false), Freshness.FRESH, 100);
         }
 
         minutes.addAndGet(ReadCheckLog.WINDOW_MINUTES - 1);

@@ -104,10 +104,15 @@ final class KeyGuarantees {
         requireAll(guaranteedWrites(), knownWrites, Rule.NO_WRITE_LOST, "the healed cluster");
     }
 
-    /** All writes that were acknowledged or returned by a read. */
-    BitSet guaranteedWrites() {
+    BitSet acknowledgedWrites() {
         BitSet writes = new BitSet();
         acknowledgedWrites.forEach(ack -> writes.set(ack.write().index()));
+        return writes;
+    }
+
+    /** All writes that were acknowledged or returned by a read. */
+    BitSet guaranteedWrites() {
+        BitSet writes = acknowledgedWrites();
         completedReads.forEach(read -> writes.or(read.knownWrites()));
         return writes;
     }

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Freshness;
 import coterie.replication.api.GetRequest;
-import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadCheckCount;
+import coterie.replication.api.ReadCheckReport;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.testkit.Seeds;
 import coterie.ring.NodeId;
@@ -13,6 +14,7 @@ import java.util.BitSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -21,17 +23,24 @@ import org.junit.jupiter.api.Test;
  */
 class ReadCheckSimulationTest {
 
+    private static final ReadCheckCount.Setting SETTING =
+            new ReadCheckCount.Setting("b", 3, 2, 2, false);
+
+    /** What a read has missed. */
+    private enum Truth {
+        NOTHING,
+        /** A write that any quorum has acknowledged, such as one fallback. */
+        ANY_WRITE,
+        /** A write that the bucket's w of its primaries have acknowledged. */
+        FULL_WRITE
+    }
+
     private static final class Oracle implements NodeObserver {
-        private final IdentityHashMap<GetRequest, Expectation> expected = new IdentityHashMap<>();
+        private final IdentityHashMap<GetRequest, Truth> truths = new IdentityHashMap<>();
         private final List<String> violations = new ArrayList<>();
         private final List<SimulatedCluster> clusters = new ArrayList<>();
+        private final List<ReadCheckCount> counts = new ArrayList<>();
         private int outdatedCount;
-        private int overlappingCount;
-
-        private enum Expectation {
-            FRESH,
-            NOT_FRESH
-        }
 
         @Override
         public boolean wantsReadChecks() {
@@ -44,53 +53,57 @@ class ReadCheckSimulationTest {
             int n = Math.min(3, cluster.machine(node).process().node().ring().nonStandbyCount());
             int w = n / 2 + 1;
             long startNanos = cluster.scheduler().now();
-            BitSet acknowledged =
-                    cluster.guarantees(request.key())
-                            .requiredWrites(n, n - w + 1, KeyGuarantees.GLOBAL)
-                            .written();
+            KeyGuarantees guarantees = cluster.guarantees(request.key());
+            BitSet full = guarantees.requiredWrites(n, n - w + 1, KeyGuarantees.GLOBAL).written();
+            BitSet any = guarantees.acknowledgedWrites();
             return outcome -> {
-                if (!(outcome instanceof ReadOutcome.Read read)) {
-                    return;
-                }
-                KeyHistory history = cluster.history(request.key());
-                boolean isOutdated =
-                        read.siblings().values().stream()
-                                .anyMatch(sibling ->
-                                        !sibling.isTombstone()
-                                                && history.isSupersededByAny(
-                                                        sibling.dot(), acknowledged));
-                if (request.kind() == Quorum.Kind.STRICT && read.receipt().required() >= 2) {
-                    expected.put(request, Expectation.FRESH);
-                } else if (isOutdated
+                if (outcome instanceof ReadOutcome.Read read
                         && cluster.machines().stream()
                                 .allMatch(machine -> machine.restoredAtNanos() < startNanos)) {
-                    expected.put(request, Expectation.NOT_FRESH);
+                    KeyHistory history = cluster.history(request.key());
+                    Predicate<BitSet> misses =
+                            writes ->
+                                    read.siblings().values().stream()
+                                            .anyMatch(sibling ->
+                                                    !sibling.isTombstone()
+                                                            && history.isSupersededByAny(
+                                                                    sibling.dot(), writes));
+                    truths.put(
+                            request,
+                            misses.test(full)
+                                    ? Truth.FULL_WRITE
+                                    : misses.test(any) ? Truth.ANY_WRITE : Truth.NOTHING);
                 }
             };
         }
 
         @Override
         public void onReadChecked(GetRequest read, Freshness freshness) {
-            Expectation expectation = expected.remove(read);
-            if (expectation == null) {
+            Truth truth = truths.remove(read);
+            if (truth == null) {
                 return;
             }
-            boolean mustBeFresh = expectation == Expectation.FRESH;
-            overlappingCount += mustBeFresh ? 1 : 0;
-            outdatedCount += mustBeFresh ? 0 : 1;
-            if (mustBeFresh != freshness.equals(Freshness.FRESH)) {
-                violations.add(read + " counts as " + freshness);
+            counts.add(ReadCheckCount.of(SETTING, freshness, 100));
+            outdatedCount += truth == Truth.NOTHING ? 0 : 1;
+            if (truth == Truth.FULL_WRITE
+                    ? freshness.result() == Freshness.Result.FRESH
+                    : truth == Truth.ANY_WRITE && freshness.equals(Freshness.FRESH)) {
+                violations.add(read + " has missed " + truth + ", but counts as " + freshness);
             }
         }
     }
 
-    private static Oracle run(Seeds seeds) {
-        Oracle oracle = new Oracle();
+    /** Returns how many checked reads were outdated. */
+    private static int run(Seeds seeds) {
+        int outdatedCount = 0;
         for (long seed : seeds) {
             Scenario scenario =
-                    seed % 3 == 0
-                            ? Scenario.withRingChanges(seed, 1, PlantedFault.NONE)
-                            : Scenario.withFrequentOutages(seed, PlantedFault.NONE);
+                    switch (Math.floorMod(seed, 3)) {
+                        case 0 -> Scenario.withRingChanges(seed, 1, PlantedFault.NONE);
+                        case 1 -> Scenario.withFrequentOutages(seed, PlantedFault.NONE);
+                        default -> Scenario.of(seed, 0, 0, PlantedFault.NONE);
+                    };
+            Oracle oracle = new Oracle();
             assertThat(
                             Simulation.observe(
                                             scenario,
@@ -100,25 +113,29 @@ class ReadCheckSimulationTest {
                     .as("seed %d", seed)
                     .isEmpty();
             assertThat(oracle.violations).as("seed %d", seed).isEmpty();
-            oracle.expected.clear();
-            oracle.clusters.clear();
+            // The clients choose all kinds of quorums.
+            ReadCheckReport report =
+                    new ReadCheckReport(100, oracle.counts, List.of(SETTING.bucket()));
+            for (ReadCheckCount count : ReadCheckReport.combine(List.of(report))) {
+                assertThat(count.upperBound())
+                        .as("seed %d", seed)
+                        .isGreaterThanOrEqualTo((double) oracle.outdatedCount / count.checked());
+            }
+            outdatedCount += oracle.outdatedCount;
         }
-        return oracle;
+        return outdatedCount;
     }
 
     @Test
     @Tag("ci")
-    void outdatedReadsAreNeverFreshAndOverlappingStrictReadsAlways() {
-        Oracle oracle = run(new Seeds(1, 30));
-
-        assertThat(oracle.outdatedCount).isPositive();
-        assertThat(oracle.overlappingCount).isPositive();
+    void outdatedReadsAreNeverFreshAndTheBoundIsNeverBelowTheTruth() {
+        assertThat(run(new Seeds(1, 30))).isPositive();
     }
 
     @Test
     @Tag("long")
     @Tag("ordinary-seeds")
     void guaranteesHoldForManySeeds() {
-        assertThat(run(Seeds.fromPropertyOrFirst(300)).overlappingCount).isPositive();
+        assertThat(run(Seeds.fromPropertyOrFirst(300))).isPositive();
     }
 }

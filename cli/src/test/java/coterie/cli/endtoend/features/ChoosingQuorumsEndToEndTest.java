@@ -191,6 +191,8 @@ class ChoosingQuorumsEndToEndTest {
                                 .matches("(?s).*prices +2 +1 \\(trial\\) +20 +0 .*"));
         assertThat(cluster.run(0, "staleness").assertSuccess())
                 .startsWith("last 15 minutes, 100% of reads")
-                .containsPattern("prices +2 +2 \\(as sent\\) +20 +0 ");
+                .containsPattern("prices +2 +2 \\(as sent\\) +20 +0 ")
+                .containsPattern(
+                        "further reads needed to show 99% fresh: .*\\d+ in prices with R = 1 \\(trial\\)");
     }
 }
