@@ -22,4 +22,4 @@ public record DynamoRequest(
         String caller,
         BiPredicate<Role, String> hasRole,
         Consumer<Runnable> auditLogger,
-        Consumer<TableUse> onUse) {}
+        TableUse.Listener onUse) {}

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.dynamodb.operation.TableUse;
 import coterie.dynamodb.store.Loop;
 import coterie.dynamodb.store.NodeServices;
 import coterie.dynamodb.store.Offloading;
 import coterie.dynamodb.value.DynamoJson;
+import coterie.dynamodb.value.ErrorType;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Grant.Role;
@@ -37,6 +39,20 @@ final class FakeDynamoCluster {
     BiPredicate<Role, String> isAllowed = (_, _) -> true;
     ClusterVersion version = ClusterVersion.LATEST;
     Consumer<Runnable> auditRecordWriter = Runnable::run;
+
+    /** The errors of the items that batches have reported as unprocessed. */
+    final List<ErrorType> unprocessed = new ArrayList<>();
+
+    private final TableUse.Listener onUse =
+            new TableUse.Listener() {
+                @Override
+                public void accept(TableUse use) {}
+
+                @Override
+                public void onUnprocessed(Key key, ErrorType error) {
+                    unprocessed.add(error);
+                }
+            };
     BiPredicate<Object, Runnable> holdsWorkerTask = (_, _) -> false;
     int jobRunnerCount = 2;
     long lossEpoch;
@@ -124,7 +140,7 @@ final class FakeDynamoCluster {
     void send(int node, String operation, byte[] body, Consumer<ObjectNode> listener) {
         nodes.get(node)
                 .execute(
-                        Requests.of(operation, body, isAllowed, auditRecordWriter),
+                        Requests.of(operation, body, isAllowed, auditRecordWriter, onUse),
                         response ->
                                 time.schedule(
                                         0,

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.dynamodb.value.DynamoJson;
+import coterie.dynamodb.value.ErrorType;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Grant.Role;
 import java.util.ArrayList;
@@ -224,6 +225,7 @@ class LimitsTest {
                         cluster.callSuccessfully("BatchGetItem", batchGet(3))
                                 .at("/UnprocessedKeys/tbl/Keys"))
                 .hasSize(1);
+        assertThat(cluster.unprocessed).containsExactly(ErrorType.INTERNAL_SERVER_ERROR);
     }
 
     @Test
@@ -237,6 +239,7 @@ class LimitsTest {
         JsonNode unprocessed =
                 cluster.callSuccessfully("BatchWriteItem", batchWrite(3)).get("UnprocessedItems");
         assertThat(unprocessed.path("tbl")).hasSize(1);
+        assertThat(cluster.unprocessed).containsExactly(ErrorType.THROTTLING);
         cluster.callSuccessfully("BatchWriteItem", json("{RequestItems:$}", unprocessed));
         assertThat(cluster.callSuccessfully("BatchGetItem", batchGet(3)).at("/Responses/tbl"))
                 .hasSize(3);

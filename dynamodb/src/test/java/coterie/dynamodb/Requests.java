@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.dynamodb.operation.TableUse;
 import coterie.replication.membership.metadata.Grant.Role;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -89,14 +90,15 @@ public final class Requests {
 
     public static DynamoRequest of(
             String operation, byte[] body, BiPredicate<Role, String> isAllowed) {
-        return of(operation, body, isAllowed, Runnable::run);
+        return of(operation, body, isAllowed, Runnable::run, _ -> {});
     }
 
     static DynamoRequest of(
             String operation,
             byte[] body,
             BiPredicate<Role, String> isAllowed,
-            Consumer<Runnable> auditRecordWriter) {
+            Consumer<Runnable> auditRecordWriter,
+            TableUse.Listener onUse) {
         return new DynamoRequest(
                 "DynamoDB_20120810." + operation,
                 body,
@@ -104,7 +106,7 @@ public final class Requests {
                 "ann",
                 isAllowed,
                 auditRecordWriter,
-                _ -> {});
+                onUse);
     }
 
     /** The name of a response's error, or an empty string. */

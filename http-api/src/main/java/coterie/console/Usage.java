@@ -38,9 +38,9 @@ public record Usage(
     /**
      * The operations that have the same bucket, caller, kind and quorum.
      *
-     * @param bucket null for locks, evicted rows, and requests that were shed before their table
-     *     was known
-     * @param caller null for evicted rows, and for other callers unless the caller is an admin
+     * @param bucket null for locks, evicted rows, and requests that were rejected before their
+     *     bucket was known
+     * @param caller null if it is unknown, and for other callers unless the caller is an admin
      * @param quorum null unless ordinary keys are read or written with one
      * @param lowered whether the writes have chosen a weaker quorum than the bucket has now
      */

@@ -27,7 +27,7 @@ public record UsageReport(
         TABLE,
         LOCK,
 
-        /** The rows for which a node had no room. */
+        /** Evicted rows, and requests that got {@code 429} before their bucket was known. */
         OTHER;
 
         @JsonValue

@@ -189,9 +189,14 @@ final class BatchOperation {
                                                 return failedFuture(failure);
                                             }
                                             markUnprocessed.accept(i);
+                                            reportUnprocessed(keys.get(i), failure);
                                             return Futures.done();
                                         }))
                 .thenApply(_ -> usage.addTo(response));
+    }
+
+    private void reportUnprocessed(Key key, Throwable failure) {
+        call.onUse().onUnprocessed(key, Futures.asError(failure).type());
     }
 
     private static void requireDistinct(List<?> keys) {

@@ -38,7 +38,7 @@ public record Invocation(
         String caller,
         BiPredicate<Role, String> hasRole,
         Consumer<Runnable> auditLogger,
-        Consumer<TableUse> onUse) {
+        TableUse.Listener onUse) {
 
     /**
      * Completes once the request is written to the audit log, so that it is recorded even if the

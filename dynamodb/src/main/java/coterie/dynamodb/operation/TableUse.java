@@ -5,10 +5,12 @@ import static java.util.Objects.requireNonNull;
 import coterie.dynamodb.table.KeyAttribute;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.AttributeValue;
+import coterie.dynamodb.value.ErrorType;
 import coterie.dynamodb.value.Item;
 import coterie.dynamodb.value.Scalar;
 import coterie.ring.Key;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -31,6 +33,13 @@ public record TableUse(
         READ,
         WRITE,
         PAGE
+    }
+
+    /** Called on any thread. */
+    @FunctionalInterface
+    public interface Listener extends Consumer<TableUse> {
+        /** An item that was reported earlier has failed, and its batch continues without it. */
+        default void onUnprocessed(Key key, ErrorType error) {}
     }
 
     static TableUse of(Table table, Kind kind, Key key, Item item) {

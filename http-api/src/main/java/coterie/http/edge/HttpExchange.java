@@ -482,7 +482,7 @@ public final class HttpExchange implements Completable<Void> {
         meter.recordRejection(problem.code());
         byte[] event = ServerSentEvents.problemEvent(problem, null);
         trackUnsent(sendLastPart(event), event.length);
-        markFinished(200);
+        markFinished(problem.code() == ProblemCode.OVERLOADED ? problem.code().status() : 200);
     }
 
     /** Sends the last part of a body of unknown length. */

@@ -68,6 +68,7 @@ public final class RequestMeter {
     private final List<List<Timer>> timers = new ArrayList<>();
     private final Map<ApiOperation, Timer> byOperation = new EnumMap<>(ApiOperation.class);
     private final Counter overloaded;
+    private final Counter throttled;
     private final Counter unknownOutcomes;
     private final Counter shed;
     private final Counter quorumFailures;
@@ -108,6 +109,10 @@ public final class RequestMeter {
                         "coterie.http.many.siblings",
                         "Writes that left their key with " + MANY_SIBLINGS + " or more siblings");
         this.overloaded = meters.counter("coterie.http.overloaded", "Requests rejected with 429");
+        this.throttled =
+                meters.counter(
+                        "coterie.dynamodb.throttled",
+                        "DynamoDB requests, and items of their batches, that were throttled");
         meters.gauge("coterie.http.requests.running", "Requests in flight", requestsInFlight::get);
         this.shed =
                 meters.counter(
@@ -186,7 +191,7 @@ public final class RequestMeter {
                 reads,
                 writes,
                 (long) quorumFailures.count(),
-                (long) overloaded.count(),
+                (long) (overloaded.count() + throttled.count()),
                 histogram.entrySet().stream()
                         .map(bucket ->
                                 new TrafficReport.LatencyBucket(bucket.getKey(), bucket.getValue()))
@@ -209,6 +214,11 @@ public final class RequestMeter {
             }
         }
         return count;
+    }
+
+    /** Counts the DynamoDB API's equivalent of a {@code 429}. */
+    public void recordThrottled() {
+        throttled.increment();
     }
 
     void recordShed() {

@@ -117,6 +117,7 @@ public final class RequestTelemetry {
     /** For an API that reports overload without the status 429. */
     public void markThrottled() {
         isThrottled = true;
+        sinks.meter().recordThrottled();
     }
 
     void setResponseBytes(long bytes) {
@@ -125,14 +126,18 @@ public final class RequestTelemetry {
 
     /** Counts one operation: the whole request, or a part of it. */
     void recordUse(Use use, int status, long nanos, long readBytes, int siblings) {
-        if (caller != null && UsageMeter.isCounted(status)) {
-            boolean hasFailed = isThrottled || UsageMeter.isFailure(status);
+        if (isOverloaded(status) || (caller != null && UsageMeter.isCounted(status))) {
+            boolean hasFailed = isThrottled || use.hasFailed() || UsageMeter.isFailure(status);
             sinks.usage()
                     .record(
                             use,
-                            caller.name(),
+                            caller == null ? "" : caller.name(),
                             new UsageMeter.Outcome(hasFailed, nanos, readBytes, siblings));
         }
+    }
+
+    private boolean isOverloaded(int status) {
+        return isThrottled || status == ProblemCode.OVERLOADED.status();
     }
 
     /** Audits a request whose path does not show what it changes. Callable on any thread. */
@@ -244,6 +249,9 @@ public final class RequestTelemetry {
     void recordEnd(int status) {
         long nanos = elapsedNanos();
         sinks.meter().recordResponse(request.method(), operation, status, nanos);
+        if (uses.isEmpty() && isOverloaded(status)) {
+            setUse(RejectedUse.of(operation, request, caller != null));
+        }
         for (int i = 0; i < uses.size(); i++) {
             recordUse(uses.get(i), status, nanos, responseBytes / uses.size(), siblingCount);
         }

@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import coterie.console.UsageReport.Kind;
 import coterie.ring.Key;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -236,6 +237,10 @@ public final class Subrequests<R extends Subrequests.Result> {
         long nanos = System.nanoTime() - slot.startedNanos;
         meter.recordOperation(slot.request.operation(), result.status(), nanos);
         Use use = slot.request.use();
+        if (use == null && result.status() == ProblemCode.OVERLOADED.status()) {
+            boolean isRead = slot.request.operation() == ApiOperation.GET;
+            use = RejectedUse.withoutBucket(isRead ? Kind.READ : Kind.WRITE);
+        }
         if (use != null) {
             exchange.telemetry()
                     .recordUse(

@@ -138,6 +138,27 @@ class BurstTest {
     }
 
     @Test
+    void shedItemsOfABatchCountEvenIfTheyAreInvalid() {
+        api.edge().admission().setClock(() -> nanos.addAndGet(1_000_000));
+        String body = "{'op':'get','bucket':'b','key':''}".replace('\'', '"');
+        String request =
+                "POST /v1/batch HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\n"
+                        + "Coterie-Timeout-Ms: 1\r\nContent-Length: %s\r\n\r\n%s"
+                                .formatted(body.length(), body);
+        api.whileEventLoopsAreBlocked(() -> clients.forEach(client -> client.send(request)));
+
+        long shed =
+                clients.stream()
+                        .filter(client -> client.receive().text().contains("overloaded"))
+                        .count();
+
+        assertThat(shed).isPositive();
+        assertThat(api.edge().usage().report().rows())
+                .extracting(UsageReport.Row::failures)
+                .containsExactly(shed);
+    }
+
+    @Test
     void queuedRequestWithShortTimeoutIsShedWith429() {
         api.edge().admission().setClock(() -> nanos.addAndGet(1_000_000));
         int shedSoFar = 0;

@@ -228,6 +228,23 @@ class ChangesRouteTest {
         assertThat(draining.text()).matches(retry.formatted("503", "id: abc\n"));
     }
 
+    @Test
+    void overloadThatEndsAStreamCountsAs429() throws InterruptedException {
+        api.feeds.outcome = null;
+        try (RawClient client = send(STREAM)) {
+            Await.next(api.feeds.pageListeners).accept(page(1, 1));
+            Await.next(api.feeds.pageListeners).accept(Failure.Overloaded.OVERLOADED);
+            assertThat(client.receive().text()).contains("event: problem", "429");
+        }
+
+        Await.until(
+                "it is counted",
+                () ->
+                        api.edge().usage().report().rows().stream()
+                                .anyMatch(row -> row.failures() == 1));
+        assertThat(api.registry.scrape()).contains("coterie_http_overloaded_total 1");
+    }
+
     private long feedIdAfterSetting(String retention) {
         assertThat(api.put("/v1/buckets/b", "{\"changes\":\"" + retention + "\"}").status())
                 .isEqualTo(200);

@@ -17,6 +17,7 @@ import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.ReadinessGate;
+import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RpcApi;
 import coterie.http.edge.Use;
 import coterie.replication.membership.metadata.Credential;
@@ -48,6 +49,7 @@ public final class DynamoEndpoint implements RpcApi {
     private final BiConsumer<DynamoRequest, Consumer<DynamoResponse>> database;
     private final DynamoAuthentication authentication;
     private final AdmissionControl admission;
+    private final RequestMeter meter;
     private final ReadinessGate gate;
     private final DynamoResponder responder;
 
@@ -70,6 +72,7 @@ public final class DynamoEndpoint implements RpcApi {
                         dependencies.cluster(),
                         dependencies.access().accessKeys());
         this.admission = edge.admission();
+        this.meter = edge.meter();
         this.gate = gate;
         this.responder = new DynamoResponder(new Meters(dependencies.registry()));
     }
@@ -131,7 +134,7 @@ public final class DynamoEndpoint implements RpcApi {
                                     isAnonymous(caller) ? "" : caller.name(),
                                     (role, table) -> authorize(exchange, caller, role, table),
                                     exchange.telemetry()::auditStart,
-                                    use -> uses.add(toUse(use)));
+                                    new UseCollector(uses, meter));
                     exchange.telemetry().setUse(useIfShed(exchange.telemetry().operation()));
                     admission.admit(
                             exchange,
@@ -159,6 +162,27 @@ public final class DynamoEndpoint implements RpcApi {
             case DYNAMODB_WRITE -> Use.of(Space.TABLE, "", Kind.WRITE);
             default -> null;
         };
+    }
+
+    private record UseCollector(Queue<Use> uses, RequestMeter meter) implements TableUse.Listener {
+        @Override
+        public void accept(TableUse use) {
+            uses.add(toUse(use));
+        }
+
+        @Override
+        public void onUnprocessed(Key key, ErrorType error) {
+            if (error == ErrorType.THROTTLING) {
+                meter.recordThrottled();
+            }
+            uses.stream()
+                    .filter(use -> key.equals(use.key()))
+                    .findAny()
+                    .ifPresent(use -> {
+                        uses.remove(use);
+                        uses.add(use.asFailed());
+                    });
+        }
     }
 
     private static Use toUse(TableUse use) {

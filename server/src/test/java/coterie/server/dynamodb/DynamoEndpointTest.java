@@ -9,6 +9,7 @@ import ch.qos.logback.core.AppenderBase;
 import coterie.console.UsageReport;
 import coterie.dynamodb.DynamoRequest;
 import coterie.dynamodb.DynamoResponse;
+import coterie.dynamodb.operation.TableUse;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
 import coterie.http.ApiServer;
@@ -20,12 +21,14 @@ import coterie.http.edge.ReadinessGate;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Grant;
 import coterie.ring.ClusterId;
+import coterie.ring.Key;
 import coterie.ring.await.Await;
 import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import coterie.telemetry.Logging;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -34,6 +37,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import java.util.function.DoublePredicate;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AutoClose;
@@ -162,6 +166,70 @@ class DynamoEndpointTest {
                                 "",
                                 0,
                                 0));
+    }
+
+    private void awaitFailures(long count) {
+        Await.until(
+                "the failures are counted",
+                () ->
+                        api.edge().usage().report().rows().stream()
+                                        .mapToLong(UsageReport.Row::failures)
+                                        .sum()
+                                == count);
+    }
+
+    @Test
+    void requestThatIsThrottledForItsBodyIsCounted() {
+        try (RawClient slow = api.client()) {
+            slow.send(
+                    request("PutItem", HOST).replace(": 2", ": " + LIMIT_BYTES)
+                            + " ".repeat(LIMIT_BYTES - 3));
+            awaitBufferedBytes(bytes -> bytes == LIMIT_BYTES);
+
+            assertError(call("GetItem", HOST), 400, "Throttling");
+
+            awaitFailures(1);
+            assertThat(api.edge().usage().report().rows())
+                    .extracting(UsageReport.Row::label)
+                    .containsExactly(
+                            new UsageReport.Label(
+                                    UsageReport.Space.TABLE,
+                                    "",
+                                    "",
+                                    UsageReport.Kind.READ,
+                                    "",
+                                    0,
+                                    0));
+            assertThat(api.registry.scrape()).contains("coterie_dynamodb_throttled_total 1");
+            assertThat(api.edge().meter().trafficReport(Duration.ZERO).overloaded()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void unprocessedItemsOfABatchCountAsFailures() {
+        database =
+                listener -> {
+                    TableUse.Listener uses = requests.getLast().onUse();
+                    List<Key> keys =
+                            Stream.of("a", "b", "c")
+                                    .map(name -> Key.of("t", name.getBytes(UTF_8)))
+                                    .toList();
+                    keys.forEach(key ->
+                            uses.accept(
+                                    new TableUse(
+                                            "orders", TableUse.Kind.READ, key, () -> "id", 0)));
+                    uses.onUnprocessed(keys.get(0), ErrorType.THROTTLING);
+                    uses.onUnprocessed(keys.get(2), ErrorType.INTERNAL_SERVER_ERROR);
+                    listener.accept(ok(2));
+                };
+
+        assertThat(call("BatchGetItem", HOST).status()).isEqualTo(200);
+
+        awaitFailures(2);
+        assertThat(api.edge().usage().report().rows())
+                .extracting(UsageReport.Row::requests)
+                .containsExactly(3L);
+        assertThat(api.registry.scrape()).contains("coterie_dynamodb_throttled_total 1");
     }
 
     @Test
