@@ -67,6 +67,11 @@ public final class ProblemException extends RuntimeException {
         return expected.equals(code);
     }
 
+    /** The problem document's {@code detail}, or an empty string. */
+    public String detail() {
+        return document.path("detail").asText();
+    }
+
     /** Whether a feature is unavailable until the cluster's upgrade is final. */
     public boolean isUpgradePending() {
         // A node of version 0.3.0 lacks the upgradePending field, so its message is checked too.

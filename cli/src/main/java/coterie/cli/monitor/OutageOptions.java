@@ -24,7 +24,7 @@ final class OutageOptions {
             split = ",",
             description =
                     "print only which requests would fail without these members, and exit with 1 if any would")
-    private List<String> members = List.of();
+    private @Nullable List<String> members;
 
     @Option(
             names = "--without-zone",
@@ -39,13 +39,17 @@ final class OutageOptions {
     private @Nullable String region;
 
     boolean isGiven() {
-        return !members.isEmpty() || zone != null || region != null;
+        return members != null || zone != null || region != null;
     }
 
+    /** An empty list that stands alone is sent as an empty name, which the node rejects. */
     String target() {
+        String ids = members == null ? "" : String.join(",", members);
+        boolean hasIds = members != null && !members.isEmpty();
+        boolean isAlone = zone == null && region == null;
         return PATH
                 + "?"
-                + parameter("without", members.isEmpty() ? null : String.join(",", members))
+                + parameter("without", (hasIds || isAlone) ? ids : null)
                 + parameter("zone", zone)
                 + parameter("region", region);
     }

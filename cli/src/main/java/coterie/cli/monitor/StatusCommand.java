@@ -83,7 +83,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     }
 
     private void printForecast() {
-        byte[] document = client().get(outage.target()).requireSuccess().body();
+        byte[] document = fetchForecast();
         AvailabilityForecast forecast = AdminDocuments.read(document, AvailabilityForecast.class);
         try (StandardOutput console = new StandardOutput()) {
             if (printsJson()) {
@@ -97,6 +97,25 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         if (!forecast.available()) {
             throw new ProblemException(
                     "requests would fail without " + String.join(", ", forecast.without()));
+        }
+    }
+
+    /** An unknown name exits with 1 like a failure, so only the JSON can tell a script which. */
+    private byte[] fetchForecast() {
+        try {
+            return client().get(outage.target()).requireSuccess().body();
+        } catch (ProblemException e) {
+            if (printsJson() && e.hasCode("bad-request") && e.detail().startsWith("there is no ")) {
+                try (StandardOutput console = new StandardOutput()) {
+                    console.line(
+                            JsonNodeFactory.instance
+                                    .objectNode()
+                                    .put("error", "unknown-name")
+                                    .put("detail", e.detail())
+                                    .toString());
+                }
+            }
+            throw e;
         }
     }
 

@@ -5,11 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import coterie.cli.testkit.CliResult;
+import coterie.cli.testkit.EmbeddedCluster;
+import coterie.config.SettingSources;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -55,6 +61,43 @@ class StatusWithoutTest {
             assertThat(result.status()).isEqualTo(status);
         } finally {
             node.stop(0);
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void emptyListAndUnknownNamesAreToldFromAFailure(@TempDir Path directory) throws Exception {
+        try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 1, new SettingSources())) {
+            for (String option :
+                    List.of(
+                            "--without=",
+                            "--without=,",
+                            "--without=n1,n9",
+                            "--without-zone=z",
+                            "--without-region=r")) {
+                CliResult json = cluster.run(0, "status", "--json", option);
+                CliResult text = cluster.run(0, "status", option);
+
+                assertThat(json.out())
+                        .as(option)
+                        .startsWith("{\"error\":\"unknown-name\",\"detail\":\"there is no ");
+                assertThat(text.out()).isEmpty();
+                assertThat(List.of(json, text))
+                        .allMatch(result ->
+                                result.status() == 1 && result.err().contains("there is no "));
+            }
+            for (CliResult failure :
+                    List.of(
+                            cluster.run(0, "status", "--json", "--without=n1"),
+                            cluster.run(
+                                    0,
+                                    "status",
+                                    "--json",
+                                    "--without=,",
+                                    "--without-zone=default"))) {
+                assertThat(failure.out()).contains("\"available\":false").doesNotContain("error");
+                assertThat(failure.status()).isEqualTo(1);
+            }
         }
     }
 }
