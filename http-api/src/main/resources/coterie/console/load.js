@@ -129,9 +129,9 @@ function chart(title, metric) {
 
 /** @returns {View} */
 export function loadView() {
-  const nodesPanel = h("div", { class: "stack" });
+  const nodesPanel = h("div", { class: "stack load" });
   const usageErrors = h("div");
-  const usagePanel = h("div", { class: "stack" });
+  const usagePanel = h("div", { class: "stack load" });
   const usageLoader = latestOnlyLoader(usageErrors);
   /** @type {?ClusterUsage} */
   let earlierUsage = null;

@@ -1,6 +1,6 @@
 // Who causes the load, as /v1/cluster/usage reports it.
 /** @import {ClusterUsage, UsageCount, UsageRow} from "./types.js" */
-import { card, note, table } from "./dom.js";
+import { card, h, note, table } from "./dom.js";
 import { formatBytes, formatNumber } from "./words.js";
 
 const MAX_ROWS = 20;
@@ -8,9 +8,12 @@ const MAX_ROWS = 20;
 /** @param {{space: string, bucket: ?string}} used */
 function bucketLabel({ space, bucket }) {
   if (space === "lock") return "Locks";
-  if (space === "other") return "Other rows";
+  if (space === "other") return "Other";
   return space === "ordinary" ? bucket : `${bucket ?? "Unknown"} (${space})`;
 }
+
+/** The style sheet shortens a long name, and shows all of it while it has the focus. @param {?string} text */
+const name = (text) => h("span", { class: "name", title: text, tabindex: -1, "data-key": text }, text);
 
 /** @param {UsageRow} row */
 function quorumLabel({ space, quorum, required, n }) {
@@ -60,8 +63,8 @@ export function bucketsCard(earlier, usage) {
   const cells = rows.map((row) => {
     const requests = rate(row, "requests");
     return [
-      bucketLabel(row),
-      row.caller ?? "(others)",
+      name(bucketLabel(row)),
+      name(row.caller ?? "(others)"),
       row.kind,
       quorumLabel(row) + (row.lowered ? " *" : ""),
       ...(earlier
@@ -81,6 +84,8 @@ export function bucketsCard(earlier, usage) {
         )
       : note("No request has been counted."),
     rows.some((row) => row.lowered) && note("* Weaker than the bucket's n, w or quorum: reads can miss these writes."),
+    rows.some((row) => row.space === "other") &&
+      note("Other: rejected with 429 before the bucket was known, or rarely used."),
     rows.length < usage.rows.length && note(`${usage.rows.length - rows.length} quieter rows are not shown.`),
     usage.notReporting.length > 0 &&
       note(`Not reporting, because they are down or older: ${usage.notReporting.join(", ")}.`),
@@ -92,8 +97,8 @@ export function hotKeysCard({ keys }) {
   const cells = keys
     .slice(0, MAX_ROWS)
     .map((key) => [
-      bucketLabel(key),
-      key.key,
+      name(bucketLabel(key)),
+      name(key.key),
       formatNumber(key.readsPerSecond),
       formatNumber(key.writesPerSecond),
       `${formatNumber(key.sharePercent)} %`,

@@ -312,7 +312,25 @@ class ConsoleTest extends ConsoleFixture {
                         get(hostile).startsWith("404")
                                 && browser.text().contains("carts <img src=x>"));
         browser.awaitText("carts anonymous write 1 of 3, sloppy \\*");
+        assertLongKeyLeavesTheFiguresInView();
         browser.assertAccessible("load");
+    }
+
+    private void assertLongKeyLeavesTheFiguresInView() {
+        String key = "session:" + "0123456789".repeat(39);
+        PartitionableCluster.await(
+                "the whole key is in the page",
+                () -> get("kv/carts/" + key).startsWith("404") && browser.text().contains(key));
+        browser.onEachScreen(() ->
+                assertThat(
+                                browser.runScript(
+                                        """
+                                        const panel = document.querySelector("[aria-label='Most used keys']");
+                                        const reads = panel.querySelector("tbody tr").cells[2];
+                                        const right = (element) => element.getBoundingClientRect().right;
+                                        return `${right(reads) <= right(panel)},${getComputedStyle(reads).textAlign}`;
+                                        """))
+                        .isEqualTo("true,right"));
     }
 
     @Test
