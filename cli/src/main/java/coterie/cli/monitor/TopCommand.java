@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -45,6 +46,7 @@ public final class TopCommand implements Subcommand {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final Duration REFETCH_INTERVAL = Duration.ofMillis(250);
     private static final String OPERATIONS = "coterie_operation_duration_seconds_count";
+    private static final String REJECTIONS = "coterie_(http_overloaded|dynamodb_throttled)_total";
     private static final String READS = "\"(strong-)?(get|list|snapshot|lock-get|dynamodb-read)\"";
     private static final String WRITES =
             "\"(strong-)?(put|update|delete|transaction|lock|dynamodb-write)\"";
@@ -105,6 +107,7 @@ public final class TopCommand implements Subcommand {
 
     private void showUsage() throws InterruptedException {
         ApiClient api = client.client();
+        OptionalInt width = StandardOutput.terminalWidth();
         Usage previous = fetchUsage(api, REFETCH_INTERVAL);
         for (long update = 0; update < count; update++) {
             Thread.sleep(interval);
@@ -115,13 +118,13 @@ public final class TopCommand implements Subcommand {
             }
             List<String> lines = new ArrayList<>();
             if (showsBuckets) {
-                lines.addAll(UsageText.buckets(previous, current, maxRows));
+                lines.addAll(UsageText.buckets(previous, current, maxRows, width));
             }
             if (showsBuckets && showsKeys) {
                 lines.add("");
             }
             if (showsKeys) {
-                lines.addAll(UsageText.keys(current, maxRows));
+                lines.addAll(UsageText.keys(current, maxRows, width));
             }
             show(
                     update,
@@ -204,17 +207,18 @@ public final class TopCommand implements Subcommand {
         return new TextTable<>(rows)
                 .column("NODE", Row::id)
                 .column("STATE", Row::state)
-                .column("READS/S", row -> row.rate(OPERATIONS, READS))
-                .column("WRITES/S", row -> row.rate(OPERATIONS, WRITES))
-                .column("5XX/S", row -> row.rate("coterie_http_requests_seconds_count", "5xx"))
-                .column("429/S", row -> row.rate("coterie_http_overloaded_total", ""))
-                .column("P50 MS", row -> row.latencyMillis(0.5))
-                .column("P99 MS", row -> row.latencyMillis(0.99))
-                .column("CLIENTS", row -> row.gauge("coterie_http_connections", "", 1))
-                .column("KEYS", row -> row.gauge("coterie_storage_keys", "", 1))
-                .column("HINTS", row -> row.gauge("coterie_hints", "", 1))
-                .column("CPU %", row -> row.gauge("process_cpu_usage", "", 100))
-                .column("HEAP MB", row -> row.gauge("jvm_memory_used_bytes", "\"heap", 1e-6))
+                .numberColumn("READS/S", row -> row.rate(OPERATIONS, READS))
+                .numberColumn("WRITES/S", row -> row.rate(OPERATIONS, WRITES))
+                .numberColumn(
+                        "5XX/S", row -> row.rate("coterie_http_requests_seconds_count", "5xx"))
+                .numberColumn("429/S", row -> row.rate(REJECTIONS, ""))
+                .numberColumn("P50 MS", row -> row.latencyMillis(0.5))
+                .numberColumn("P99 MS", row -> row.latencyMillis(0.99))
+                .numberColumn("CLIENTS", row -> row.gauge("coterie_http_connections", "", 1))
+                .numberColumn("KEYS", row -> row.gauge("coterie_storage_keys", "", 1))
+                .numberColumn("HINTS", row -> row.gauge("coterie_hints", "", 1))
+                .numberColumn("CPU %", row -> row.gauge("process_cpu_usage", "", 100))
+                .numberColumn("HEAP MB", row -> row.gauge("jvm_memory_used_bytes", "\"heap", 1e-6))
                 .lines();
     }
 

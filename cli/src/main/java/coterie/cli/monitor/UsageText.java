@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +40,12 @@ final class UsageText {
         return current.nodes().stream().anyMatch(earlier.nodes()::contains);
     }
 
-    /** The busiest rows, and all with a lowered quorum. */
-    static List<String> buckets(Usage earlier, Usage current, int maxRows) {
+    /**
+     * The busiest rows, and all with a lowered quorum.
+     *
+     * @param width of the terminal, or empty to print all names in full
+     */
+    static List<String> buckets(Usage earlier, Usage current, int maxRows, OptionalInt width) {
         if (current.rows().isEmpty()) {
             return List.of("no request has been counted");
         }
@@ -50,33 +55,32 @@ final class UsageText {
                         .filter(i -> i < maxRows || all.get(i).row.lowered())
                         .mapToObj(all::get)
                         .toList();
-        List<String> lines =
-                new ArrayList<>(
-                        new TextTable<>(shown)
-                                .column(
-                                        "BUCKET",
-                                        rates -> bucket(rates.row.space(), rates.row.bucket()))
-                                .column(
-                                        "CALLER",
-                                        rates ->
-                                                Objects.requireNonNullElse(
-                                                        rates.row.caller(), "(others)"))
-                                .column("KIND", rates -> rates.row.kind().label())
-                                .column(
-                                        "QUORUM",
-                                        rates ->
-                                                rates.row.lowered()
-                                                        ? rates.row.describeQuorum() + "*"
-                                                        : rates.row.describeQuorum())
-                                .column("PER S", rates -> format(rates.requests))
-                                .column("FAILED/S", rates -> format(rates.failures))
-                                .column("KIB/S", rates -> format(rates.bytes / KIB))
-                                .column("MEAN MS", UsageText::meanMillis)
-                                .column("TOTAL", rates -> rates.row.requests())
-                                .lines());
+        TextTable<Rates> table =
+                new TextTable<>(shown)
+                        .nameColumn(
+                                "BUCKET", rates -> bucket(rates.row.space(), rates.row.bucket()))
+                        .nameColumn(
+                                "CALLER",
+                                rates -> Objects.requireNonNullElse(rates.row.caller(), "(others)"))
+                        .column("KIND", rates -> rates.row.kind().label())
+                        .column(
+                                "QUORUM",
+                                rates ->
+                                        rates.row.lowered()
+                                                ? rates.row.describeQuorum() + "*"
+                                                : rates.row.describeQuorum())
+                        .numberColumn("PER S", rates -> format(rates.requests))
+                        .numberColumn("FAILED/S", rates -> format(rates.failures))
+                        .numberColumn("KIB/S", rates -> format(rates.bytes / KIB))
+                        .numberColumn("MEAN MS", UsageText::meanMillis)
+                        .numberColumn("TOTAL", rates -> rates.row.requests());
+        List<String> lines = new ArrayList<>(fit(table, width));
         addOmitted(lines, all.size() - shown.size());
         if (shown.stream().anyMatch(rates -> rates.row.lowered())) {
             lines.add("* weaker than the bucket's n, w or quorum: reads can miss these writes");
+        }
+        if (shown.stream().anyMatch(rates -> rates.row.space() == Space.OTHER)) {
+            lines.add("(other): rejected with 429 before the bucket was known, or rarely used");
         }
         return lines;
     }
@@ -132,31 +136,43 @@ final class UsageText {
                 : format(rates.micros / rates.requests / 1e3);
     }
 
-    static List<String> keys(Usage usage, int maxRows) {
+    static List<String> keys(Usage usage, int maxRows, OptionalInt width) {
         if (usage.keys().isEmpty()) {
             return List.of("no key stands out in the last 60 s");
         }
         List<Usage.HotKey> shown = usage.keys().stream().limit(maxRows).toList();
         List<String> lines = new ArrayList<>(List.of("last 60 s, estimated"));
-        lines.addAll(
+        TextTable<Usage.HotKey> table =
                 new TextTable<>(shown)
-                        .column(
+                        .nameColumn(
                                 "BUCKET",
                                 key ->
                                         key.space() == Space.STRONG
                                                 ? key.bucket() + " (strong)"
                                                 : bucket(key.space(), key.bucket()))
-                        .column("KEY", Usage.HotKey::key)
-                        .column("READS/S", key -> format(key.readsPerSecond()))
-                        .column("WRITES/S", key -> format(key.writesPerSecond()))
-                        .column("SHARE", key -> format(key.sharePercent()) + "%")
-                        .column(
+                        .nameColumn("KEY", Usage.HotKey::key)
+                        .numberColumn("READS/S", key -> format(key.readsPerSecond()))
+                        .numberColumn("WRITES/S", key -> format(key.writesPerSecond()))
+                        .numberColumn("SHARE", key -> format(key.sharePercent()) + "%")
+                        .numberColumn(
                                 "MEAN KIB",
                                 key -> key.meanBytes() == 0 ? null : format(key.meanBytes() / KIB))
-                        .column("SIBLINGS", key -> key.siblings() == 0 ? null : key.siblings())
-                        .column("REPLICAS", key -> String.join(" ", key.replicas()))
-                        .lines());
+                        .numberColumn(
+                                "SIBLINGS", key -> key.siblings() == 0 ? null : key.siblings())
+                        .column("REPLICAS", key -> String.join(" ", key.replicas()));
+        lines.addAll(fit(table, width));
         addOmitted(lines, usage.keys().size() - shown.size());
+        return lines;
+    }
+
+    private static List<String> fit(TextTable<?> table, OptionalInt width) {
+        if (width.isEmpty()) {
+            return table.lines();
+        }
+        List<String> lines = new ArrayList<>(table.linesWithin(width.getAsInt()));
+        if (table.isShortenedWithin(width.getAsInt())) {
+            lines.add("long names are shortened; '| cat' shows them in full");
+        }
         return lines;
     }
 

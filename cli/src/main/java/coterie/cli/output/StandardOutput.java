@@ -5,6 +5,8 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.OptionalInt;
+import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** Buffered standard output that accepts raw bytes, because values are binary. */
 public final class StandardOutput implements AutoCloseable {
@@ -49,6 +51,13 @@ public final class StandardOutput implements AutoCloseable {
     public static boolean isTerminal() {
         var console = System.console();
         return console != null && console.isTerminal();
+    }
+
+    /** The terminal's columns, which are 80 if it does not tell. Empty without a terminal. */
+    public static OptionalInt terminalWidth() {
+        return isTerminal()
+                ? OptionalInt.of(new UsageMessageSpec().autoWidth(true).width())
+                : OptionalInt.empty();
     }
 
     @Override

@@ -168,6 +168,18 @@ class ObservabilityTest {
                 .startsWith("n1", "not-ready", "50", "0", "0", "0", "1", "25", "0", "0", "3");
     }
 
+    @Test
+    void topCountsThrottlingAs429AndAlignsNumbersOnTheRight() {
+        MetricsScrape delta =
+                MetricsScrape.of(
+                        "coterie_http_overloaded_total 4\ncoterie_dynamodb_throttled_total 8");
+
+        List<String> lines = TopCommand.lines(List.of(new TopCommand.Row("n1", delta, delta, 1)));
+
+        assertThat(lines.getFirst()).startsWith("NODE  STATE      READS/S  WRITES/S  5XX/S  429/S");
+        assertThat(lines.getLast()).startsWith("n1    not-ready        0         0      0     12");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "update, 0, 7",

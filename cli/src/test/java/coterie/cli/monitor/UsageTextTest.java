@@ -6,6 +6,8 @@ import coterie.console.Usage;
 import coterie.console.UsageReport.Kind;
 import coterie.console.UsageReport.Space;
 import java.util.List;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class UsageTextTest {
@@ -81,12 +83,95 @@ class UsageTextTest {
                         row("idle", 2, count("n4", 8, 3)),
                         row("importer", 1, count("n4", 9, 1)));
 
-        assertThat(UsageText.buckets(earlier, current, 1))
+        assertThat(UsageText.buckets(earlier, current, 1, OptionalInt.empty()))
                 .containsExactly(
                         "BUCKET  CALLER    KIND   QUORUM           PER S  FAILED/S  KIB/S  MEAN MS  TOTAL",
-                        "carts   shop      write  2 of 3, sloppy   120    12        120    0.5      6250",
-                        "carts   importer  write  1 of 3, sloppy*  0      0         0      -        1",
+                        "carts   shop      write  2 of 3, sloppy     120        12    120      0.5   6250",
+                        "carts   importer  write  1 of 3, sloppy*      0         0      0        -      1",
                         "and 1 more; --rows shows them",
                         "* weaker than the bucket's n, w or quorum: reads can miss these writes");
+    }
+
+    private static List<String> keyLines(OptionalInt width, String... keys) {
+        List<Usage.HotKey> hot =
+                Stream.of(keys)
+                        .map(key ->
+                                new Usage.HotKey(
+                                        Space.ORDINARY,
+                                        "carts",
+                                        key,
+                                        1_200,
+                                        3,
+                                        50,
+                                        0,
+                                        1,
+                                        List.of("n1")))
+                        .toList();
+        return UsageText.keys(new Usage(List.of(), List.of(), List.of(), hot), 20, width);
+    }
+
+    @Test
+    void terminalGetsBothEndsOfALongKeyAndAllFigures() {
+        assertThat(keyLines(OptionalInt.of(80), "session:" + "x".repeat(380) + ":end", "ann"))
+                .containsExactly(
+                        "last 60 s, estimated",
+                        "BUCKET  KEY               READS/S  WRITES/S  SHARE  MEAN KIB  SIBLINGS  REPLICAS",
+                        "carts   sessio...xxx:end     1200         3    50%         -         1  n1",
+                        "carts   ann                  1200         3    50%         -         1  n1",
+                        "long names are shortened; '| cat' shows them in full");
+    }
+
+    @Test
+    void keyThatFitsTheTerminalIsNotShortened() {
+        String key = "k".repeat(100);
+
+        assertThat(keyLines(OptionalInt.of(164), key)).hasSize(3).last().asString().contains(key);
+        assertThat(keyLines(OptionalInt.of(163), key))
+                .hasSize(4)
+                .noneMatch(line -> line.contains(key));
+        assertThat(keyLines(OptionalInt.of(20), "k".repeat(16))).hasSize(3);
+    }
+
+    @Test
+    void shorteningSplitsNoCharacter() {
+        for (int width = 80; width < 84; width++) {
+            assertThat(keyLines(OptionalInt.of(width), "😀".repeat(50)).get(2))
+                    .matches("carts   (😀)+\\.{3}(😀)+  .*");
+        }
+    }
+
+    @Test
+    void pipeGetsALongKeyInFullWithoutWideningTheOtherRows() {
+        String key = "k".repeat(49);
+
+        assertThat(keyLines(OptionalInt.empty(), key, "ann"))
+                .endsWith(
+                        "BUCKET  KEY  READS/S  WRITES/S  SHARE  MEAN KIB  SIBLINGS  REPLICAS",
+                        "carts   " + key + "     1200         3    50%         -         1  n1",
+                        "carts   ann     1200         3    50%         -         1  n1");
+        assertThat(keyLines(OptionalInt.empty(), key.substring(1), "ann").getLast())
+                .startsWith("carts   ann" + " ".repeat(45));
+    }
+
+    @Test
+    void rowWithoutABucketIsExplained() {
+        Usage usage =
+                usage(
+                        List.of(),
+                        new Usage.Row(
+                                Space.OTHER,
+                                null,
+                                "shop",
+                                Kind.WRITE,
+                                null,
+                                0,
+                                0,
+                                false,
+                                List.of(count("n1", 1, 9))));
+
+        assertThat(UsageText.buckets(usage, usage, 20, OptionalInt.empty()))
+                .endsWith(
+                        "(other)  shop    write  -           0         0      0        -      9",
+                        "(other): rejected with 429 before the bucket was known, or rarely used");
     }
 }
