@@ -2,6 +2,7 @@ package coterie.benchmarks.components;
 
 import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
+import static coterie.benchmarks.harness.Formats.percent;
 
 import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.harness.Runs;
@@ -20,10 +21,7 @@ record ComponentTable(Map<ComponentCase, Runs<ComponentCase.Cost>> costs) {
                 .column(
                         "each takes",
                         component -> formatTime(runs(component).median(ComponentCase.Cost::nanos)))
-                .column(
-                        "spread",
-                        "%.0f %%",
-                        component -> 100 * runs(component).spread(ComponentCase.Cost::nanos))
+                .column("spread", component -> percent(spread(component)))
                 .column(
                         "allocates, B",
                         component -> formatOrElse("%,.0f", allocatedBytes(component), "–"))
@@ -39,16 +37,17 @@ record ComponentTable(Map<ComponentCase, Runs<ComponentCase.Cost>> costs) {
                         "nanos",
                         "%.2f",
                         component -> runs(component).median(ComponentCase.Cost::nanos))
-                .column(
-                        "spread",
-                        "%.4f",
-                        component -> runs(component).spread(ComponentCase.Cost::nanos))
+                .column("spread", component -> formatOrElse("%.4f", spread(component), ""))
                 .column("allocated_bytes", "%.1f", this::allocatedBytes)
                 .printCsv(costs.keySet(), out);
     }
 
     private Runs<ComponentCase.Cost> runs(ComponentCase component) {
         return Objects.requireNonNull(costs.get(component));
+    }
+
+    private double spread(ComponentCase component) {
+        return runs(component).spread(ComponentCase.Cost::nanos);
     }
 
     private double allocatedBytes(ComponentCase component) {

@@ -2,6 +2,7 @@ package coterie.benchmarks.endtoend;
 
 import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
+import static coterie.benchmarks.harness.Formats.percent;
 
 import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.harness.ResultTable;
@@ -41,7 +42,7 @@ final class ExperimentReport {
                         .column("", VariantSummary::name)
                         .column("asked for/s", row -> formatUnlessZero("%,.0f", row.offeredRate()))
                         .column("done/s", "%,.0f", VariantSummary::perSecond)
-                        .column("spread", "%.0f %%", row -> 100 * row.spread())
+                        .column("spread", row -> percent(row.spread()))
                         .column(
                                 "failed",
                                 row -> formatUnlessZero("%.1f %%", 100 * row.failedShare()))

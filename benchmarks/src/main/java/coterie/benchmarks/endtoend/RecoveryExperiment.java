@@ -1,6 +1,7 @@
 package coterie.benchmarks.endtoend;
 
 import static coterie.benchmarks.harness.Formats.format;
+import static coterie.benchmarks.harness.Formats.percent;
 
 import coterie.benchmarks.harness.Runs;
 import coterie.benchmarks.harness.TempDirectory;
@@ -200,10 +201,10 @@ final class RecoveryExperiment {
 
     private static String summary(String name, Runs<Double> seconds) {
         return format(
-                "%s: %.1f s (spread %.0f %%)",
+                "%s: %.1f s (spread %s)",
                 name,
                 seconds.median(Double::doubleValue),
-                100 * seconds.spread(Double::doubleValue));
+                percent(seconds.spread(Double::doubleValue)));
     }
 
     private String title(String scenario) {

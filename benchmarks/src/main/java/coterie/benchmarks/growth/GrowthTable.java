@@ -1,6 +1,8 @@
 package coterie.benchmarks.growth;
 
 import static coterie.benchmarks.harness.Formats.format;
+import static coterie.benchmarks.harness.Formats.formatOrElse;
+import static coterie.benchmarks.harness.Formats.percent;
 
 import coterie.benchmarks.growth.GrowthBenchmark.Case;
 import coterie.benchmarks.harness.ResultTable;
@@ -77,7 +79,7 @@ final class GrowthTable {
                             "×",
                             "%.2f",
                             caseAt.andThen(growthCase -> serverMicros(growthCase) / baselineMicros))
-                    .column("spread", caseAt.andThen(this::spread))
+                    .column("spread", caseAt.andThen(growthCase -> percent(spread(growthCase))))
                     .column("p50, p99 ms", caseAt.andThen(this::latencies))
                     .column("per second", "%,.0f", caseAt.andThen(this::perSecond));
         }
@@ -98,10 +100,7 @@ final class GrowthTable {
                 .column("request", growthCase -> growthCase.request().label().replace(", ", " "))
                 .column("runs", growthCase -> runs(growthCase).results().size())
                 .column("server_us", "%.2f", this::serverMicros)
-                .column(
-                        "spread",
-                        "%.4f",
-                        growthCase -> runs(growthCase).spread(RunResult::serverMicros))
+                .column("spread", growthCase -> formatOrElse("%.4f", spread(growthCase), ""))
                 .column("per_second", "%.1f", this::perSecond)
                 .column("p50_ms", "%.4f", growthCase -> percentileMillis(growthCase, 50))
                 .column("p99_ms", "%.4f", growthCase -> percentileMillis(growthCase, 99))
@@ -119,9 +118,8 @@ final class GrowthTable {
     }
 
     /** A run in which no request succeeded has no cost per request, and so there is no spread. */
-    private String spread(Case growthCase) {
-        double spread = runs(growthCase).spread(RunResult::serverMicros);
-        return Double.isFinite(spread) ? format("%.0f %%", 100 * spread) : "–";
+    private double spread(Case growthCase) {
+        return runs(growthCase).spread(RunResult::serverMicros);
     }
 
     private double perSecond(Case growthCase) {

@@ -22,6 +22,11 @@ public final class Formats {
         return format("%,." + Math.max(0, rounded.scale()) + "f", rounded);
     }
 
+    /** Formats a fraction in whole percent, or as a dash if it is not finite. */
+    public static String percent(double fraction) {
+        return Double.isFinite(fraction) ? format("%.0f %%", 100 * fraction) : "–";
+    }
+
     /** Formats the value, or returns {@code missing} if it is NaN. */
     public static String formatOrElse(String pattern, double value, String missing) {
         return Double.isNaN(value) ? missing : format(pattern, value);

@@ -57,9 +57,9 @@ public class Runs<R> {
         return sorted(metric)[results.size() - 1];
     }
 
-    /** The range as a fraction of the median. */
+    /** The range as a fraction of the median; NaN for a single run. */
     public double spread(ToDoubleFunction<R> metric) {
-        return (max(metric) - min(metric)) / median(metric);
+        return results.size() < 2 ? Double.NaN : (max(metric) - min(metric)) / median(metric);
     }
 
     public long sum(ToLongFunction<R> count) {

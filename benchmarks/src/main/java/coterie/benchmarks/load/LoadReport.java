@@ -2,6 +2,7 @@ package coterie.benchmarks.load;
 
 import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
+import static coterie.benchmarks.harness.Formats.percent;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -66,7 +67,11 @@ public final class LoadReport {
         new ResultTable<VariantSummary>()
                 .column("variant", -width, "%s", VariantSummary::name)
                 .column("ops/s", 10, "%,.0f", VariantSummary::perSecond)
-                .column("spread", 8, "%.1f%%", row -> 100 * row.spread())
+                .column(
+                        "spread",
+                        8,
+                        "%s",
+                        row -> formatOrElse("%.1f%%", 100 * row.spread(), "unknown"))
                 .column("ratio", 8, "%.3f", this::ratioToFirstVariant)
                 .column("server µs", 12, "%s", row -> micros(row.serverMicros()))
                 .column("client µs", 12, "%s", row -> micros(row.generatorMicros()))
@@ -96,7 +101,7 @@ public final class LoadReport {
         new ResultTable<VariantSummary>()
                 .column("variant", VariantSummary::name)
                 .column("operations/s", "%,.0f", VariantSummary::perSecond)
-                .column("spread", "%.0f %%", row -> 100 * row.spread())
+                .column("spread", row -> percent(row.spread()))
                 .column("ratio", "%.2f", this::ratioToFirstVariant)
                 .column("server µs", row -> micros(row.serverMicros()))
                 .column("client µs", row -> micros(row.generatorMicros()))
@@ -167,7 +172,7 @@ public final class LoadReport {
                     .addObject()
                     .put("variant", summary.name())
                     .put("perSecond", summary.perSecond())
-                    .put("spread", summary.spread())
+                    .put("spread", nanToNull(summary.spread()))
                     .put("ratio", ratioToFirstVariant(summary))
                     .put("serverMicrosPerOperation", nanToNull(summary.serverMicros()))
                     .put("clientMicrosPerOperation", nanToNull(summary.generatorMicros()));

@@ -48,9 +48,9 @@ public final class VariantSummary extends Runs<RunResult> {
         return median(RunResult::throughput);
     }
 
-    /** The spread of the throughput, or 0 if its median is 0. */
+    /** The spread of the throughput, or 0 if the median of several runs is 0. */
     public double spread() {
-        return perSecond() == 0 ? 0 : spread(RunResult::throughput);
+        return (perSecond() == 0 && results().size() > 1) ? 0 : spread(RunResult::throughput);
     }
 
     /** This variant's throughput divided by another's. */

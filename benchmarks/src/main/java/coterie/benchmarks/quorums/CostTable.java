@@ -2,6 +2,7 @@ package coterie.benchmarks.quorums;
 
 import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
+import static coterie.benchmarks.harness.Formats.percent;
 
 import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.harness.Runs;
@@ -96,7 +97,7 @@ final class CostTable {
     }
 
     private static String spread(Runs<RequestCost> runs) {
-        return format("%.0f %%", 100 * runs.spread(RequestCost::perSecond));
+        return percent(runs.spread(RequestCost::perSecond));
     }
 
     private static String latencies(Runs<RequestCost> runs) {
@@ -127,7 +128,11 @@ final class CostTable {
                         "per_second",
                         "%.1f",
                         costCase -> runs(costCase).median(RequestCost::perSecond))
-                .column("spread", "%.4f", costCase -> runs(costCase).spread(RequestCost::perSecond))
+                .column(
+                        "spread",
+                        costCase ->
+                                formatOrElse(
+                                        "%.4f", runs(costCase).spread(RequestCost::perSecond), ""))
                 .column(
                         "failed_share",
                         "%.4f",

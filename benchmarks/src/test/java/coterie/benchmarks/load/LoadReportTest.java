@@ -76,7 +76,7 @@ class LoadReportTest {
                         """
 
                         variant          ops/s   spread    ratio    server µs    client µs   siblings   failures
-                        w=1                500     0.0%    1.000          7.0      unknown      0.10%          2
+                        w=1                500  unknown    1.000          7.0      unknown      0.10%          2
 
                         latency, ms               p50        p90        p99      p99.9        max
                         w=1         read        0.500      0.900      0.990      0.999      1.000
@@ -105,6 +105,17 @@ class LoadReportTest {
         assertThat(document.at("/runs/0/clientMicrosPerOperation").isNull()).isTrue();
         assertThat(document.at("/variants/0/perSecond").doubleValue()).isEqualTo(500);
         assertThat(document.at("/variants/0/ratio").doubleValue()).isEqualTo(1);
+    }
+
+    @Test
+    void oneRunHasNoSpread() throws IOException {
+        StringWriter markdown = new StringWriter();
+        new LoadReport(PLAN, List.of(result("w=1", 1, 1_000))).markdown(new PrintWriter(markdown));
+        JsonNode document = new ObjectMapper().readTree(print(LoadReport.Format.json));
+
+        assertThat(markdown.toString()).contains("| w=1 | 500 | – | 1.00 |");
+        assertThat(document.at("/variants/0/spread").isNull()).isTrue();
+        assertThat(VariantSummary.of(List.of(result("failed", 1, 0))).getFirst().spread()).isNaN();
     }
 
     private static String print(LoadReport.Format format) {
