@@ -157,17 +157,21 @@ export function trialView() {
     if (select.value !== String(selectedValue)) select.value = String(selectedValue);
   }
 
+  /** Only a strict quorum leaves the region of the node that serves the console. */
+  const isRegional = () => new Set(regions.values()).size > 1 && quorumSelect.value !== "strict";
+
   function updateControls() {
     limitOptions(nSelect, maxReplicas, 3);
     limitOptions(rSelect, Number(nSelect.value), 2);
     limitOptions(wSelect, Number(nSelect.value), 2);
     writeButton.disabled = !hasRole("write", bucketInput.value);
     const quorumsOverlap = Number(rSelect.value) + Number(wSelect.value) > Number(nSelect.value);
-    const caveat = quorumSelect.value === "sloppy" ? ", unless fallback nodes were used" : "";
+    const scope = isRegional() ? " in the same region" : "";
+    const caveat = quorumSelect.value === "sloppy" ? ", unless either used a fallback node" : "";
     show(
       quorumNote,
       quorumsOverlap
-        ? `R + W > N: a read sees the latest write${caveat}.`
+        ? `R + W > N: if the write and the read both use these settings${scope}, the read sees the acknowledged write${caveat}.`
         : "R + W ≤ N: requests are faster, but a read may miss the latest write.",
     );
   }
@@ -207,9 +211,7 @@ export function trialView() {
     )
       return;
     const path = pathOf({ name: bucketInput.value, strong: false }, keyInput.value);
-    // Only a strict quorum leaves the region of the node that serves the console.
-    const isRegional = new Set(regions.values()).size > 1 && quorumSelect.value !== "strict";
-    const region = isRegional ? regions.get((await fetchJson("v1/node")).id) : "";
+    const region = isRegional() ? regions.get((await fetchJson("v1/node")).id) : "";
     const { primaries, fallbacks } = await fetchPreferenceList(
       bucketInput.value,
       keyInput.value,
