@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  *     currently in use
  * @param quorum the kind of quorum for the recommended setting; null without one
  * @param command applies the recommended setting; null without one
+ * @param comparison of the current and the recommended setting; null without one
+ * @param notice why the bucket's checked reads are missing or incomplete, or null
  */
 public record Advice(
         Goal wish,
@@ -34,7 +36,9 @@ public record Advice(
         @Nullable Setting cheapest,
         @Nullable String warning,
         @Nullable String quorum,
-        @Nullable String command) {
+        @Nullable String command,
+        @Nullable Comparison comparison,
+        @Nullable String notice) {
 
     static final int MIN_SAMPLES = 100;
 
@@ -63,7 +67,39 @@ public record Advice(
             String name,
             BucketProperties properties,
             Staleness staleness,
-            boolean judgesRealReads) {}
+            boolean judgesRealReads) {
+
+        private @Nullable String notice(boolean hasProperties) {
+            String unchecked = whyUnchecked(hasProperties);
+            if (staleness.notReporting().isEmpty()) {
+                return unchecked;
+            }
+            return (unchecked == null ? "" : unchecked + " ")
+                    + "The checked reads of these members are missing: %s."
+                            .formatted(String.join(", ", staleness.notReporting()));
+        }
+
+        private @Nullable String whyUnchecked(boolean hasProperties) {
+            if (staleness.paused().contains(name)) {
+                return "The reads of '%s' are not checked while its n or w changes."
+                        .formatted(name);
+            }
+            if (staleness.rows().stream().anyMatch(row -> row.bucket().equals(name))) {
+                return null;
+            }
+            if (staleness.checkPercents().equals(List.of(0))) {
+                return "No reads are checked, because reads.check-percent is 0.";
+            }
+            if (staleness.restarted().contains(name)) {
+                return "No read of '%s' was checked since its n or w changed.".formatted(name);
+            }
+            // A bucket needs no creation, so a misspelled name cannot be told from an idle bucket.
+            String state =
+                    hasProperties ? "looks idle:" : "is unknown or idle: it has no properties, and";
+            return "The bucket '%s' %s none of its reads was checked in the last %s minutes."
+                    .formatted(name, state, staleness.minutes());
+        }
+    }
 
     /**
      * The prediction for one pair of R and W.
@@ -73,6 +109,8 @@ public record Advice(
      * @param measured the bucket's checked reads with this setting, or null
      * @param survives null only from a node before 0.8
      * @param passedOver why the setting is not recommended, or null if it is
+     * @param decidedBy what shows whether it is fresh enough: {@code measured}, {@code prediction}
+     *     or {@code overlap}. Null if nothing does, or from a node before 0.9
      */
     public record Setting(
             int r,
@@ -84,9 +122,10 @@ public record Advice(
             @Nullable StalenessComparison check,
             Staleness.@Nullable Row measured,
             @Nullable Survives survives,
-            @Nullable String passedOver) {
+            @Nullable String passedOver,
+            @Nullable String decidedBy) {
 
-        Setting passedOverAs(@Nullable String reason) {
+        Setting explained(@Nullable String reason, @Nullable String evidence) {
             return new Setting(
                     r,
                     w,
@@ -97,7 +136,8 @@ public record Advice(
                     check,
                     measured,
                     survives,
-                    reason);
+                    reason,
+                    evidence);
         }
     }
 
@@ -122,18 +162,38 @@ public record Advice(
                 allSamples.stream()
                         .filter(sample -> sample.stored().size() > 1 && sample.read().size() > 1)
                         .toList();
+        String notice =
+                bucket == null
+                        ? null
+                        : bucket.notice(healthy.metadata().buckets().containsKey(bucket.name()));
         if (samples.size() < MIN_SAMPLES) {
             return new Advice(
-                    goal, samples.size(), MIN_SAMPLES, List.of(), null, null, null, null, null);
+                    goal,
+                    samples.size(),
+                    MIN_SAMPLES,
+                    List.of(),
+                    null,
+                    null,
+                    null,
+                    null,
+                    null,
+                    null,
+                    notice);
         }
+        Predictor predictor =
+                new Predictor(
+                        goal.afterMillis(),
+                        samples,
+                        new SampledLatencies(samples),
+                        healthy,
+                        bucket);
         Recommendation choice =
                 new Recommendation(
-                        goal,
-                        samples.size(),
-                        healthy,
-                        bucket,
-                        settings(goal, samples, healthy, bucket));
+                        goal, samples.size(), healthy, bucket, predictor.settings(goal.n()));
         Setting cheapest = choice.cheapest();
+        FaultTolerance now = FaultTolerance.of(healthy, choice.properties());
+        // Its N differs from the goal's if the user has asked for another.
+        Setting current = predictor.setting(now.n(), now.r(), now.w());
         return new Advice(
                 goal,
                 samples.size(),
@@ -144,43 +204,50 @@ public record Advice(
                 FaultTolerance.of(healthy, goal.n(), cheapest.r(), cheapest.w())
                         .warning(settingsInUse),
                 AvailabilityForecast.label(choice.kind()),
-                choice.command());
+                choice.command(),
+                Comparison.of(choice, now.n(), current),
+                notice);
     }
 
-    private static List<Setting> settings(
-            Goal goal, List<WriteSample> samples, Outage healthy, @Nullable Bucket bucket) {
-        int n = goal.n();
-        SampledLatencies times = new SampledLatencies(samples);
-        List<Setting> settings = new ArrayList<>();
-        for (int r = 1; r <= n; r++) {
-            double readMillis = times.readMillis(r, P99);
-            for (int w = 1; w <= n; w++) {
-                // All settings use the same random numbers,
-                // so that differences between them are not noise.
-                double writeMillis =
-                        WarsModel.quantile(seededModel(times).writeMillis(n, w, TRIALS), P99);
-                double[] freshnessDelays = freshnessDelays(times, n, r, w);
-                settings.add(
-                        new Setting(
-                                r,
-                                w,
-                                r + w > n,
-                                percent(
-                                        WarsModel.staleFraction(
-                                                freshnessDelays, (double) goal.afterMillis())),
-                                rounded(readMillis),
-                                rounded(writeMillis),
-                                compareWithObserved(samples, n, r, w),
-                                bucket == null
-                                        ? null
-                                        : bucket.staleness().sum(bucket.name(), n, r, w),
-                                new Survives(
-                                        SurvivedFailures.of(healthy, n, r, w, Quorum.Kind.STRICT),
-                                        SurvivedFailures.of(healthy, n, r, w, Quorum.Kind.SLOPPY)),
-                                null));
+    /** Predicts settings from the sampled writes. */
+    private record Predictor(
+            long afterMillis,
+            List<WriteSample> samples,
+            SampledLatencies times,
+            Outage healthy,
+            @Nullable Bucket bucket) {
+
+        List<Setting> settings(int n) {
+            List<Setting> settings = new ArrayList<>();
+            for (int r = 1; r <= n; r++) {
+                for (int w = 1; w <= n; w++) {
+                    settings.add(setting(n, r, w));
+                }
             }
+            return settings;
         }
-        return settings;
+
+        Setting setting(int n, int r, int w) {
+            // All settings use the same random numbers,
+            // so that differences between them are not noise.
+            double writeMillis =
+                    WarsModel.quantile(seededModel(times).writeMillis(n, w, TRIALS), P99);
+            double[] freshnessDelays = freshnessDelays(times, n, r, w);
+            return new Setting(
+                    r,
+                    w,
+                    r + w > n,
+                    percent(WarsModel.staleFraction(freshnessDelays, (double) afterMillis)),
+                    rounded(times.readMillis(r, P99)),
+                    rounded(writeMillis),
+                    compareWithObserved(samples, n, r, w),
+                    bucket == null ? null : bucket.staleness().sum(bucket.name(), n, r, w),
+                    new Survives(
+                            SurvivedFailures.of(healthy, n, r, w, Quorum.Kind.STRICT),
+                            SurvivedFailures.of(healthy, n, r, w, Quorum.Kind.SLOPPY)),
+                    null,
+                    null);
+        }
     }
 
     private static WarsModel seededModel(SampledLatencies times) {

@@ -23,16 +23,22 @@ record Recommendation(
         List<Setting> settings) {
 
     private static final double PERCENT = 100;
-    private static final String TOO_STALE = "too stale";
 
     /** The fastest setting that is fresh enough. */
     Setting cheapest() {
-        return explain(fastest(setting -> doubtAboutFreshness(setting) == null), recommended());
+        return explain(fastest(setting -> evidence(setting).doubt() == null), recommended());
     }
 
     /** The fastest setting that is fresh enough, and as tolerant as majorities. */
     Setting recommended() {
-        return fastest(setting -> objection(setting) == null);
+        Setting fastest = fastest(setting -> objection(setting) == null);
+        return fastest.explained(null, evidence(fastest).source());
+    }
+
+    /** The setting that only a doubt about its freshness keeps from being recommended, or null. */
+    @Nullable Setting fasterAlternative() {
+        Setting fastest = fastest(setting -> intolerance(setting) == null);
+        return weightedLatency(fastest) < weightedLatency(recommended()) ? fastest : null;
     }
 
     List<Setting> explainedSettings() {
@@ -42,8 +48,10 @@ record Recommendation(
 
     private Setting explain(Setting setting, Setting recommended) {
         String objection = objection(setting);
-        return setting.passedOverAs(
-                (objection != null || setting.equals(recommended)) ? objection : "no faster");
+        boolean isRecommended = setting.r() == recommended.r() && setting.w() == recommended.w();
+        return setting.explained(
+                (objection != null || isRecommended) ? objection : "no faster",
+                evidence(setting).source());
     }
 
     private Setting fastest(Predicate<Setting> isAcceptable) {
@@ -61,6 +69,11 @@ record Recommendation(
     }
 
     private @Nullable String objection(Setting setting) {
+        String intolerance = intolerance(setting);
+        return intolerance == null ? evidence(setting).doubt() : intolerance;
+    }
+
+    private @Nullable String intolerance(Setting setting) {
         if (setting.w() < majority()) {
             return "survives fewer lost disks";
         }
@@ -69,7 +82,7 @@ record Recommendation(
                                 .warning(List.of(majorities))
                         != null
                 ? "survives fewer failures"
-                : doubtAboutFreshness(setting);
+                : null;
     }
 
     private int majority() {
@@ -77,35 +90,59 @@ record Recommendation(
     }
 
     /** Real reads decide where they can. With k samples, no rate below 1/k can be predicted. */
-    private @Nullable String doubtAboutFreshness(Setting setting) {
+    Evidence evidence(Setting setting) {
         if (setting.overlaps()) {
-            return null;
+            return Evidence.OVERLAP;
         }
-        Staleness.Row measured =
-                (bucket != null && bucket.judgesRealReads()) ? setting.measured() : null;
-        if (measured != null && isAllowed(measured.atMostPercent())) {
-            return null;
+        Staleness.Row measured = measured(setting);
+        if (measured != null && provesFresh(measured)) {
+            return Evidence.MEASURED_FRESH;
         }
-        if (measured != null && !isAllowed(PERCENT * measured.stale() / measured.checked())) {
-            return TOO_STALE;
+        if (measured != null && isTooStale(measured)) {
+            return Evidence.MEASURED_STALE;
+        }
+        // The prediction assumes responsive primaries and the bucket's W, which these put in doubt.
+        if (measured != null && measured.unknown() > 0) {
+            return Evidence.UNKNOWN_CHECKS;
         }
         if (!isAllowed(setting.stalePercent())) {
-            return measured == null ? TOO_STALE : "too few checked reads";
+            return measured == null ? Evidence.PREDICTED_STALE : Evidence.FEW_CHECKS;
         }
-        return isAllowed(PERCENT / samples) ? null : "too few samples";
+        return isAllowed(PERCENT / samples) ? Evidence.PREDICTED_FRESH : Evidence.FEW_SAMPLES;
+    }
+
+    /**
+     * The checked reads with this setting, or null if there are none or the goal is not about them.
+     */
+    Staleness.@Nullable Row measured(Setting setting) {
+        return (bucket != null && bucket.judgesRealReads()) ? setting.measured() : null;
+    }
+
+    boolean provesFresh(Staleness.Row measured) {
+        return isAllowed(measured.atMostPercent());
+    }
+
+    private boolean isTooStale(Staleness.Row measured) {
+        return !isAllowed(PERCENT * measured.stale() / measured.checked());
     }
 
     private boolean isAllowed(double stalePercent) {
         return stalePercent + goal.freshPercent() <= PERCENT;
     }
 
-    private BucketProperties properties() {
+    BucketProperties properties() {
         return bucket == null ? BucketProperties.DEFAULT : bucket.properties();
     }
 
-    /** Only a strict quorum keeps all reads fresh through failures. */
+    /**
+     * Only a strict bucket keeps all reads fresh through failures. It is also the remedy if reads
+     * were too stale although R + W > N.
+     */
     Quorum.Kind kind() {
-        return goal.freshPercent() == PERCENT ? Quorum.Kind.STRICT : properties().kind();
+        Staleness.Row measured = measured(recommended());
+        return (goal.freshPercent() == PERCENT || (measured != null && isTooStale(measured)))
+                ? Quorum.Kind.STRICT
+                : properties().kind();
     }
 
     String command() {

@@ -20,24 +20,24 @@ function nameOf(setting) {
 }
 
 /** @param {Advice} advice */
-function recommendation({ recommended, cheapest, warning, command, samples, samplesNeeded }) {
-  if (!cheapest) {
-    return h(
-      "p",
-      {},
-      `No advice yet: ${formatCount(samples, "replicated write")} sampled in the last 15 minutes, and ${samplesNeeded} are needed.`,
-    );
+function recommendation({ recommended, comparison, notice, command, samples, samplesNeeded }) {
+  const warning = notice && h("p", { class: "warn" }, notice);
+  if (!comparison) {
+    const sampled = formatCount(samples, "replicated write");
+    return [
+      h("p", {}, `No advice yet: ${sampled} sampled in the last 15 minutes, and ${samplesNeeded} are needed.`),
+      warning,
+    ];
   }
-  const cheapestText = `${nameOf(cheapest)} is the cheapest setting that is fresh enough`;
-  const reason = "it is fresh enough, and tolerates as many failures as the default R and W";
+  const rows = comparison.rows.map((row) => [row.label, row.now, row.recommended]);
   return [
-    recommended && h("p", { class: "answer" }, `${nameOf(recommended)} is recommended: ${reason}.`),
-    h("p", {}, cheapestText, warning && h("span", { class: "warn" }, `, but ${warning}`), "."),
-    command && h("p", {}, "To apply the recommendation: ", h("code", {}, command)),
-    note(
-      `Based on ${formatCount(samples, "sampled write")}. `,
-      recommended?.overlaps && `With ${nameOf(recommended)} and a strict quorum, no read is stale.`,
-    ),
+    h("p", { class: "answer" }, `${nameOf(recommended)} is recommended.`),
+    warning,
+    h("div", { class: "comparison" }, table("Comparison", ["Compared", "Now", "Recommended"], rows)),
+    comparison.reasons.map((reason) => h("p", {}, reason)),
+    comparison.applied
+      ? h("p", { class: "good" }, "The bucket already has this setting.")
+      : [h("p", {}, "To apply the recommendation:"), h("pre", {}, command)],
   ];
 }
 
@@ -46,7 +46,7 @@ const ESTIMATE = new Intl.NumberFormat("en", { maximumSignificantDigits: 2, roun
 
 /** With k samples, a rate below 1/k cannot be ruled out. @param {Setting} setting @param {number} samples */
 function predictedStaleness({ overlaps, stalePercent }, samples) {
-  if (overlaps) return "none if strict";
+  if (overlaps) return "none in a strict bucket";
   return stalePercent < 100 / samples
     ? `below ${ESTIMATE.format(100 / samples)} %`
     : `${ESTIMATE.format(stalePercent)} %`;
@@ -65,7 +65,7 @@ function measurement({ measured, check }, hasBucket) {
 }
 
 /** @param {Advice} advice @param {boolean} hasBucket */
-function settingsCard({ recommended, cheapest, settings, samples }, hasBucket) {
+function settingsCard({ recommended, cheapest, warning, settings, samples }, hasBucket) {
   const rows = settings.map((setting) => [
     [
       `${nameOf(setting)} `,
@@ -82,15 +82,26 @@ function settingsCard({ recommended, cheapest, settings, samples }, hasBucket) {
     setting.passedOver,
   ]);
   const measuredHeading = hasBucket ? "Measured" : "Stale at once: predicted and sampled";
-  return card(
-    "All settings",
+  return h(
+    "details",
+    { class: "card" },
+    h("summary", {}, "All settings"),
+    h(
+      "p",
+      {},
+      `${nameOf(cheapest)} is the cheapest setting that is fresh enough`,
+      warning && h("span", { class: "warn" }, `, but ${warning}`),
+      ".",
+    ),
     table(
       "Settings",
       ["Setting", "Stale, predicted", measuredHeading, "Read p99", "Write p99", "Strict", "Sloppy", "Passed over"],
       rows,
     ),
     note(
-      "Predictions are for reads at the given time after a write, while all nodes are healthy. ",
+      `Predictions rest on ${formatCount(samples, "sampled write")} of all buckets. `,
+      "They are for reads at the given time after a write, while all nodes are healthy. ",
+      "In a strict bucket, both writes and reads count only primaries. ",
       "Strict and Sloppy are the node failures that all reads, and all writes, survive with that quorum.",
     ),
   );
@@ -126,6 +137,7 @@ export function advisorView() {
   const delayInput = h("input", { type: "number", min: 0, max: 60_000 });
   const readPercentInput = h("input", { type: "number", min: 0, max: 100, step: "any", required: true, value: 50 });
   const replicaCountSelect = h("select");
+  let maxReplicas = 1;
   const adviceLoader = latestOnlyLoader(messages);
 
   /** @param {Event=} event */
@@ -133,7 +145,7 @@ export function advisorView() {
     event?.preventDefault();
     const bucket = bucketInput.value.trim();
     const query = queryString({
-      n: replicaCountSelect.value,
+      ...(replicaCountSelect.value && { n: replicaCountSelect.value }),
       fresh: freshPercentInput.value,
       ...(delayInput.value && { after: `${delayInput.value}ms` }),
       reads: readPercentInput.value,
@@ -156,7 +168,7 @@ export function advisorView() {
 
   async function runTrial() {
     show(headline, note(`Writing ${TRIAL_WRITES} times to the bucket ${TRIAL_BUCKET} …`));
-    await makeTrialWrites(Number(replicaCountSelect.value)).finally(() => show(headline));
+    await makeTrialWrites(Number(replicaCountSelect.value) || Math.min(3, maxReplicas)).finally(() => show(headline));
     await loadAdvice();
   }
 
@@ -186,9 +198,8 @@ export function advisorView() {
     ),
     onOpen: loadAdvice,
     update({ cluster }) {
-      const replicaCount = String(Math.min(Number(replicaCountSelect.value) || 3, maxReplicaCount(cluster)));
-      show(replicaCountSelect, options(rangeFromOne(maxReplicaCount(cluster))));
-      if (replicaCountSelect.value !== replicaCount) replicaCountSelect.value = replicaCount;
+      maxReplicas = maxReplicaCount(cluster);
+      show(replicaCountSelect, h("option", { value: "" }, "unchanged"), options(rangeFromOne(maxReplicas)));
       trialButton.disabled = !hasRole("write", TRIAL_BUCKET);
     },
   };

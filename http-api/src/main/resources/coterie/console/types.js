@@ -49,7 +49,10 @@
  * @typedef {{nodes: {id: string, startedMillis: number, uptimeMillis: number}[], notReporting: string[],
  *   rows: UsageRow[], keys: HotKey[]}} ClusterUsage
  * @typedef {{wish: {n: number}, samples: number, samplesNeeded: number, settings: Setting[],
- *   recommended?: ?Setting, cheapest: ?Setting, warning: ?string, command: ?string}} Advice
+ *   recommended?: ?Setting, cheapest: ?Setting, warning: ?string, command: ?string, comparison: ?Comparison,
+ *   notice: ?string}} Advice
+ * @typedef {{rows: {label: string, now: string, recommended: string}[], reasons: string[],
+ *   applied: boolean}} Comparison
  * @typedef {{millis: string, from: string, to: ?string, lost: boolean, text: string}} ScenarioStep
  * @typedef {{protocol: string, scenario: string, title: string, lanes: string[], steps: ScenarioStep[],
  *   ending: ScenarioStep[]}} Scenario

@@ -17,9 +17,11 @@ import coterie.ring.property.Property;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -145,21 +147,158 @@ class AdviceTest {
                 .contains("N=5", "reads", "writes", "2 disks");
     }
 
-    private static Advice adviceForBucket(double freshPercent, long checked, long stale) {
-        ReadCheckCount trial =
+    /** The only place that builds checked reads. They have N = 3 and W = 2. */
+    private static Staleness checks(int r, long checked, long stale, long unknown) {
+        ReadCheckCount count =
                 new ReadCheckCount(
-                        new ReadCheckCount.Setting("b", 3, 2, 1, true), checked, stale, 0, 5);
-        Staleness staleness =
-                Staleness.of(
-                        cluster(3).metadata(),
-                        Map.of("n1", new ReadCheckReport(1, List.of(trial))),
-                        _ -> true);
+                        new ReadCheckCount.Setting("b", 3, 2, r, r == 1),
+                        checked,
+                        stale,
+                        unknown,
+                        5);
+        return Staleness.of(
+                cluster(3).metadata(),
+                Map.of("n1", new ReadCheckReport(1, checked == 0 ? List.of() : List.of(count))),
+                _ -> true);
+    }
+
+    private static Advice adviceForBucket(double freshPercent, Staleness checks) {
+        return adviceForBucket(
+                new Advice.Goal(3, 0, freshPercent, 95), BucketProperties.DEFAULT, checks);
+    }
+
+    private static Advice adviceForBucket(
+            Advice.Goal goal, BucketProperties properties, Staleness checks) {
         return Advice.of(
-                new Advice.Goal(3, 0, freshPercent, 95),
+                goal,
                 Collections.nCopies(200, sample(1, 1)),
                 cluster(3),
                 List.of(),
-                new Advice.Bucket("b", BucketProperties.DEFAULT, staleness, true));
+                new Advice.Bucket("b", properties, checks, goal.afterMillis() == 0));
+    }
+
+    private static Comparison comparison(Advice advice) {
+        return Objects.requireNonNull(advice.comparison());
+    }
+
+    private static Comparison.Row row(Advice advice, String label) {
+        return comparison(advice).rows().stream()
+                .filter(row -> row.label().equals(label))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void comparisonHasTheCurrentAndTheRecommendedSetting() {
+        Comparison comparison = comparison(adviceForBucket(99, checks(1, 1_000, 0, 0)));
+
+        assertThat(comparison.rows())
+                .containsExactly(
+                        new Comparison.Row("Setting", "N=3 R=2 W=2, sloppy", "N=3 R=1 W=2, sloppy"),
+                        new Comparison.Row("Read p99", "2 ms", "0.1 ms"),
+                        new Comparison.Row("Write p99", "3 ms", "3 ms"),
+                        new Comparison.Row(
+                                "Stale reads",
+                                "none while all primaries respond",
+                                "at most 0.39% (1,000 checked reads)"),
+                        new Comparison.Row("Reads survive", "1 failed node", "2 failed nodes"),
+                        new Comparison.Row("Writes survive", "1 failed node", "1 failed node"),
+                        new Comparison.Row("Data survives", "1 lost disk", "1 lost disk"));
+        assertThat(comparison.applied()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "99  | 1000 | 0  | 0   | measured   | at most 0.39%  | Decided by measured reads",
+                "50  | 0    | 0  | 0   | prediction | % (predicted   | Decided by the prediction, from 200 sampled",
+                "50  | 2    | 0  | 0   | prediction | % (predicted   | Decided by the prediction",
+                "99  | 0    | 0  | 0   | overlap    | none while all | too many of its reads would be stale",
+                "99  | 23   | 0  | 0   | overlap    | none while all | too few of its reads were checked: at most 15%",
+                "99  | 1000 | 20 | 0   | overlap    | none while all | too many of its checked reads were stale",
+                "50  | 599  | 0  | 599 | overlap    | none while all | rule out a missed write: at most 100%",
+                "100 | 0    | 0  | 0   | overlap    | none           | in a strict bucket, a read sees every"
+            })
+    void recommendationNamesWhatHasDecidedIt(
+            double fresh,
+            long checked,
+            long stale,
+            long unknown,
+            String source,
+            String figure,
+            String reason) {
+        Advice advice = adviceForBucket(fresh, checks(1, checked, stale, unknown));
+
+        assertThat(advice.recommended()).extracting(Advice.Setting::decidedBy).isEqualTo(source);
+        assertThat(row(advice, "Stale reads").recommended()).contains(figure);
+        assertThat(String.join(" ", comparison(advice).reasons())).contains(reason);
+    }
+
+    @Test
+    void unknownChecksAreNeitherFreshNorStale() {
+        Advice trial = adviceForBucket(50, checks(1, 599, 0, 599));
+        Advice sent = adviceForBucket(99, checks(2, 599, 0, 599));
+
+        assertThat(setting(trial, 1, 2).passedOver()).isEqualTo("inconclusive checks");
+        assertThat(setting(trial, 1, 2).decidedBy()).isNull();
+        assertThat(row(sent, "Stale reads").now())
+                .isEqualTo("at most 100% (599 checked reads, 599 unknown)");
+        assertThat(comparison(sent).reasons().getFirst())
+                .contains("the rule R + W > N", "while all primaries respond");
+        assertThat(comparison(sent).applied()).isTrue();
+    }
+
+    @Test
+    void staleReadsDespiteOverlapCallForAStrictBucket() {
+        Advice advice = adviceForBucket(99, checks(2, 599, 599, 0));
+
+        assertThat(advice.command()).endsWith("--r quorum --w quorum --quorum strict");
+        assertThat(row(advice, "Stale reads"))
+                .isEqualTo(
+                        new Comparison.Row(
+                                "Stale reads", "at most 100% (599 checked reads)", "none"));
+    }
+
+    @Test
+    void aGoalWithADelayIgnoresCheckedReads() {
+        Advice advice =
+                adviceForBucket(
+                        new Advice.Goal(3, 18, 99, 95),
+                        BucketProperties.DEFAULT,
+                        checks(1, 1_000, 900, 0));
+
+        assertThat(row(advice, "Stale reads").recommended())
+                .isEqualTo("below 0.5% (predicted, 18 ms after a write)");
+    }
+
+    @Test
+    void anotherNIsComparedWithTheBucketsOwn() {
+        Advice advice =
+                adviceForBucket(
+                        new Advice.Goal(1, 0, 99, 95),
+                        BucketProperties.DEFAULT,
+                        checks(2, 1_000, 0, 0));
+
+        assertThat(row(advice, "Stale reads").now()).startsWith("at most 0.39%");
+        assertThat(row(advice, "Data survives"))
+                .isEqualTo(new Comparison.Row("Data survives", "1 lost disk", "no lost disk"));
+    }
+
+    @Test
+    void missingChecksAreExplained() {
+        Map<String, @Nullable ReadCheckReport> silent = Collections.singletonMap("n2", null);
+        Map<String, @Nullable ReadCheckReport> off =
+                Map.of("n1", new ReadCheckReport(0, List.of()));
+        ClusterMetadata metadata = cluster(3).metadata();
+
+        assertThat(adviceForBucket(99, checks(1, 1, 0, 0)).notice()).isNull();
+        assertThat(adviceForBucket(99, checks(1, 0, 0, 0)).notice())
+                .startsWith("The bucket 'b' is unknown or idle");
+        assertThat(adviceForBucket(99, Staleness.of(metadata, silent, _ -> true)).notice())
+                .endsWith("missing: n2.");
+        assertThat(adviceForBucket(99, Staleness.of(metadata, off, _ -> true)).notice())
+                .contains("reads.check-percent is 0");
     }
 
     @ParameterizedTest
@@ -172,7 +311,7 @@ class AdviceTest {
     })
     void realReadsDecideWhereTheyAreEnough(
             double fresh, long checked, long stale, String reason, String options) {
-        Advice advice = adviceForBucket(fresh, checked, stale);
+        Advice advice = adviceForBucket(fresh, checks(1, checked, stale, 0));
 
         assertThat(setting(advice, 1, 2).passedOver()).isEqualTo(reason);
         assertThat(setting(advice, 1, 3).passedOver()).isEqualTo("survives fewer failures");

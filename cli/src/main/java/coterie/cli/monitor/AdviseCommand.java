@@ -3,6 +3,7 @@ package coterie.cli.monitor;
 import static coterie.cli.monitor.OutageOptions.parameter;
 
 import coterie.advice.Advice;
+import coterie.advice.Comparison;
 import coterie.advice.Staleness;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
@@ -22,6 +23,7 @@ import picocli.CommandLine.Option;
             "Compares staleness, latency and availability for each R and W.",
             "It uses requests that the cluster has sampled, and recommends the fastest setting that is fresh enough"
                     + " and tolerates as many failures as the default R and W."
+                    + " It ends with the current setting beside the recommended one, and names its evidence."
         },
         footer = "coterie advise --bucket prices --fresh 99.5 --reads 95",
         mixinStandardHelpOptions = true)
@@ -106,6 +108,9 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                             + " writes to several replicas were sampled in the last 15 minutes, and "
                             + advice.samplesNeeded()
                             + " are needed");
+            if (advice.notice() != null) {
+                console.line(advice.notice());
+            }
             return;
         }
         Advice.Setting recommended = advice.recommended();
@@ -119,7 +124,12 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
         String percent = Figures.plain(goal.freshPercent());
         String target =
                 (bucket != null && after == null)
-                        ? "of '%s' fresh, by its checked reads and".formatted(bucket)
+                        ? "of '%s' fresh, by%s"
+                                .formatted(
+                                        bucket,
+                                        "measured".equals(cheapest.decidedBy())
+                                                ? " its checked reads and"
+                                                : "")
                         : "fresh %s ms after a write, by".formatted(goal.afterMillis());
         console.line(
                 "R=%s W=%s is the cheapest of N=%s with %s %% of the reads %s %s sampled writes"
@@ -136,15 +146,43 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
             notes(advice).forEach(console::line);
             console.line("");
         }
-        (bucket == null ? predictions(advice) : comparison(advice)).lines().forEach(console::line);
+        (bucket == null ? predictions(advice) : measurements(advice))
+                .lines()
+                .forEach(console::line);
+        // Nodes before 0.9 send no comparison.
+        if (advice.comparison() != null) {
+            printComparison(advice, advice.comparison(), console);
+        }
+        if (advice.command() != null) {
+            console.line("");
+            console.line("To apply the recommendation:");
+            console.line("  " + advice.command());
+        }
+    }
+
+    private static void printComparison(
+            Advice advice, Comparison comparison, StandardOutput console) {
+        console.line("");
+        new TextTable<>(comparison.rows())
+                .column("", Comparison.Row::label)
+                .column("NOW", Comparison.Row::now)
+                .column("RECOMMENDED", Comparison.Row::recommended)
+                .lines()
+                .forEach(console::line);
+        console.line("");
+        if (advice.notice() != null) {
+            console.line(advice.notice());
+        }
+        comparison.reasons().forEach(console::line);
+        if (comparison.applied()) {
+            console.line("The bucket already has this setting.");
+        }
     }
 
     private List<String> notes(Advice advice) {
         return List.of(
-                "To apply the recommendation:",
-                "  " + advice.command(),
-                "",
-                "Only R + W > N with a strict quorum keeps every read fresh during failures.",
+                "During failures, every read is fresh only if R + W > N and both writes and reads are strict,"
+                        + " as in a strict bucket.",
                 "STALE %% is predicted for reads %s ms after a write. The samples cannot rule out %s%%."
                         .formatted(
                                 advice.wish().afterMillis(),
@@ -167,7 +205,7 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                         AdviseCommand::formatPredictedAndSampled);
     }
 
-    private static TextTable<Advice.Setting> comparison(Advice advice) {
+    private static TextTable<Advice.Setting> measurements(Advice advice) {
         return new TextTable<>(advice.settings())
                 .column("R", Advice.Setting::r)
                 .column("W", Advice.Setting::w)

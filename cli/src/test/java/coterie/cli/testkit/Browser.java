@@ -42,7 +42,7 @@ public final class Browser implements AutoCloseable {
             const name = (one) => one.ariaLabel ?? [...(one.labels?.[0] ?? one).childNodes]
                 .filter((node) => node instanceof Text).map((node) => node.data).join("");
             return [...(document.querySelector("dialog[open]") ?? document)
-                .querySelectorAll("a, button, input, select, textarea, [role=slider]")]
+                .querySelectorAll("a, button, input, select, textarea, summary, [role=slider]")]
                 .find((one) => name(one).trim() === arguments[0] && !one.disabled);
             """;
 

@@ -265,12 +265,15 @@ class ConsoleTest extends ConsoleFixture {
     void advisorRecommendsQuorumsAfterWritesAndLoadViewShowsTraffic() throws IOException {
         open("advisor");
         browser.press("Make 400 trial writes");
+        browser.awaitText("Now Recommended Setting N=3 R=2 W=2, sloppy .*Decided by");
+        assertThat(browser.text()).doesNotContain("cheapest");
+        browser.press("All settings");
         browser.awaitText("is the cheapest.*R = 1, W = 1 .*% and .*%, from \\d+");
-        browser.assertAccessible("advisor");
+        browser.assertAccessible("advisor-settings");
 
         browser.type("Required fresh reads (%)", "100");
         browser.press("Advise");
-        browser.awaitText("R = 2, W = 2 is recommended.*--quorum strict.*cheapest none if strict");
+        browser.awaitText("R = 2, W = 2 is recommended.*--quorum strict.*none in a strict bucket");
         browser.type("Required fresh reads (%)", "0");
         browser.press("Advise");
         browser.awaitText("R = 1, W = 1 is the cheapest [^.]*, but it tolerates fewer failures");
@@ -281,7 +284,8 @@ class ConsoleTest extends ConsoleFixture {
                         "\nR=1 W=1 is the cheapest of N=3 with 1 % of the reads fresh 1000 ms after")
                 .containsPattern(
                         "writes; but it tolerates fewer failures than the current N=3 R=2 W=2")
-                .containsPattern("\n3 +3 +0.0 ");
+                .containsPattern("\n3 +3 +0.0 .*\n\n +NOW +RECOMMENDED\n")
+                .endsWith("  coterie bucket BUCKET --r 1 --w quorum --quorum sloppy\n");
 
         cluster.run(0, "bucket", "prices", "--w", "3", "--quorum", "strict").assertSuccess();
         browser.type("Bucket (optional)", "prices");
@@ -331,6 +335,36 @@ class ConsoleTest extends ConsoleFixture {
                                         return `${right(reads) <= right(panel)},${getComputedStyle(reads).textAlign}`;
                                         """))
                         .isEqualTo("true,right"));
+    }
+
+    @Test
+    void advisorKeepsTheBucketsNAndNamesOnlyTheEvidenceThatItHas() throws IOException {
+        cluster.run(0, "bucket", "rates", "--n", "2").assertSuccess();
+        open("advisor");
+        browser.press("Make 400 trial writes");
+        browser.awaitText("Decided by");
+        browser.type("Bucket (optional)", "rates");
+        browser.type("Required fresh reads (%)", "100");
+        browser.press("Advise");
+        browser.awaitText("'rates' looks idle.*N=2 R=2 W=2, sloppy N=2 R=1 W=2, strict");
+        browser.awaitText("Decided by the rule R \\+ W > N.*coterie bucket rates --r 1 ");
+        browser.assertAccessible("advisor-idle");
+
+        browser.choose("Replicas (N)", "3");
+        browser.press("Advise");
+        browser.awaitText("N=2 R=2 W=2, sloppy N=3 .*coterie bucket rates --n 3 ");
+        assertThat(cluster.run(1, "advise", "--bucket", "ratse").assertSuccess())
+                .contains("The bucket 'ratse' is unknown")
+                .doesNotContain("checked reads");
+        cluster.api(0).request("DELETE", "/v1/buckets/rates", Map.of(), null).requireSuccess();
+        cluster.awaitSafe();
+    }
+
+    @Test
+    void trialViewNamesTheSettingsOfTheWriteAndTheRead() {
+        open("try");
+        browser.awaitText(
+                "write and the read both use these settings.*unless either used a fallback");
     }
 
     @Test

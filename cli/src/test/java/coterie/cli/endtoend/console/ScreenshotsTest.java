@@ -183,7 +183,7 @@ class ScreenshotsTest {
         browser.saveDocsScreenshot("load");
 
         browser.press("Advisor");
-        browser.awaitText("is the cheapest");
+        browser.awaitText("is recommended");
         browser.type("Bucket (optional)", "cities");
         browser.type("Required fresh reads (%)", "99.5");
         browser.press("Advise");
