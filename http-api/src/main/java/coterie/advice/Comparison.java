@@ -48,6 +48,12 @@ public record Comparison(List<Row> rows, List<String> reasons, boolean applied) 
 
     private static List<String> reasons(Recommendation choice, Column recommended) {
         List<String> reasons = new ArrayList<>(List.of("Decided by " + recommended.basis() + "."));
+        if (recommended.kind != choice.properties().kind()) {
+            reasons.add(
+                    choice.needsEveryRead()
+                            ? "Only a strict bucket keeps every read fresh during failures."
+                            : "The bucket must be strict, because too many of its checked reads were stale.");
+        }
         Setting faster = choice.fasterAlternative();
         if (faster != null) {
             Column column = new Column(choice, recommended.n, faster, choice.properties().kind());

@@ -140,9 +140,13 @@ record Recommendation(
      */
     Quorum.Kind kind() {
         Staleness.Row measured = measured(recommended());
-        return (goal.freshPercent() == PERCENT || (measured != null && isTooStale(measured)))
+        return (needsEveryRead() || (measured != null && isTooStale(measured)))
                 ? Quorum.Kind.STRICT
                 : properties().kind();
+    }
+
+    boolean needsEveryRead() {
+        return goal.freshPercent() == PERCENT;
     }
 
     String command() {

@@ -254,6 +254,8 @@ class AdviceTest {
         Advice advice = adviceForBucket(99, checks(2, 599, 599, 0));
 
         assertThat(advice.command()).endsWith("--r quorum --w quorum --quorum strict");
+        assertThat(comparison(advice).reasons())
+                .anyMatch(reason -> reason.contains("must be strict"));
         assertThat(row(advice, "Stale reads"))
                 .isEqualTo(
                         new Comparison.Row(
