@@ -114,3 +114,4 @@ fi
 
 (cd .ci/console && npm ci --no-audit --no-fund)
 (cd .ci/dynalite && npm ci --no-audit --no-fund --ignore-scripts)
+(cd samples/express-session && npm ci --no-audit --no-fund --ignore-scripts)

@@ -22,6 +22,8 @@
                 <include>CHANGELOG.md</include>
                 <include>docs/**</include>
                 <include>samples/*</include>
+                <include>samples/express-session/*.js</include>
+                <include>samples/express-session/*.json</include>
                 <include>samples/shopping-cart/pom.xml</include>
                 <include>samples/shopping-cart/src/**</include>
                 <!-- The manual links to these. -->
