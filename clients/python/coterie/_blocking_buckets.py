@@ -137,11 +137,14 @@ class Values(Keys[T]):
         expires: Expiry | None = None,
         timeout: Duration | None = None,
     ) -> Versioned[T]:
-        """Reads, changes and writes a value. For a strong key this is atomic, and `change` may run several times."""
+        """Reads, changes and writes a value. For a strong key this is atomic, and `change` may run several times.
+
+        The old value's expiry is not kept, unless you pass it as `expires`.
+        """
         return run(self._async.update(key, change, expires=expires, timeout=timeout))
 
     def touch(self, key: str, expires: Expiry, *, timeout: Duration | None = None) -> bool:
-        """Changes a value's expiry. Returns False if the key is missing."""
+        """Changes the expiry of a value, or of all its live siblings. Returns False if the key is missing."""
         return run(self._async.touch(key, expires, timeout=timeout))
 
 

@@ -51,7 +51,10 @@ class AsyncValues(AsyncKeys[T]):
         expires: Expiry | None = None,
         timeout: Duration | None = None,
     ) -> Versioned[T]:
-        """Reads, changes and writes a value. For a strong key this is atomic, and `change` may run several times."""
+        """Reads, changes and writes a value. For a strong key this is atomic, and `change` may run several times.
+
+        The old value's expiry is not kept, unless you pass it as `expires`.
+        """
         require("change", change, Callable, "a function; overwrite takes a value")
         call = self._within(timeout)
 
@@ -66,7 +69,7 @@ class AsyncValues(AsyncKeys[T]):
         return await call._sender.retry_conflicts(prepare)
 
     async def touch(self, key: str, expires: Expiry, *, timeout: Duration | None = None) -> bool:
-        """Changes a value's expiry. Returns False if the key is missing."""
+        """Changes the expiry of a value, or of all its live siblings. Returns False if the key is missing."""
         headers = expiry_headers(expires)
         require("expires", expires, (timedelta, datetime, str), "a timedelta, a datetime or 'never'")
         sender = self._sender.within(timeout)

@@ -34,7 +34,10 @@ abstract class Values<T> extends Keys<T> {
     return this.write(this.scope.begin(call), key, value, expiry);
   }
 
-  /** Reads, changes and writes a value. For a strong key this is atomic, and `change` may run several times. */
+  /**
+   * Reads, changes and writes a value. For a strong key this is atomic, and `change` may run several times.
+   * The old value's expiry is not kept, unless you pass it as `expiresAt`.
+   */
   async update(key: string, change: (value?: T) => T | Promise<T>, options: WriteOptions = {}): Promise<Versioned<T>> {
     requireFunction("change", change);
     const [expiry, call] = splitExpiry(options);
@@ -49,7 +52,7 @@ abstract class Values<T> extends Keys<T> {
     });
   }
 
-  /** Changes a value's expiry. Returns false if the key is missing. */
+  /** Changes the expiry of a value, or of all its live siblings. Returns false if the key is missing. */
   async touch(key: string, options: WriteOptions): Promise<boolean> {
     const [expiry, call] = splitExpiry(options);
     const write = { method: "PATCH", target: this.target(key), mayBeMissing: true };

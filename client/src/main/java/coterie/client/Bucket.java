@@ -90,8 +90,9 @@ public final class Bucket<T> {
     }
 
     /**
-     * Gives a key's value a new time to live. A concurrent write or delete wins over it. It renews
-     * all siblings, but nodes before 0.9 fail with the code {@code conflict} if there are several.
+     * Gives a key's value, or each of its live siblings, a new time to live. A concurrent write or
+     * delete wins over it. Nodes of 0.8.0 and earlier fail it with the code {@code conflict} if the
+     * siblings differ.
      *
      * @return the new expiry time, or empty if the key has no value
      */
@@ -157,7 +158,8 @@ public final class Bucket<T> {
     /**
      * Reads a key, applies the function, and replaces what was read. This is not atomic: a
      * concurrent write becomes a sibling, which the next read merges. The result is {@linkplain
-     * Versioned#isPartial partial} if the read was.
+     * Versioned#isPartial partial} if the read was. The old value's expiry is not kept: see {@link
+     * #expiresAt} and {@link #expiringAt}.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
         return Cancellation.write(update(key, change, Runnable::run));

@@ -59,7 +59,10 @@ public final class Options {
         return with("Coterie-W", replicas.name().toLowerCase(Locale.ROOT));
     }
 
-    /** Counts only a key's primaries towards R and W. */
+    /**
+     * Counts only a key's primaries towards R and W. With W + R &gt; N, such a read sees every
+     * acknowledged write that was strict too.
+     */
     public Options strict() {
         return with("Coterie-Quorum", "strict");
     }

@@ -172,7 +172,8 @@ public final class StrongBucket<T> {
 
     /**
      * Changes the value atomically. After a conflicting write, it backs off and runs the function
-     * again, for up to about half a minute.
+     * again, for up to about half a minute. The old value's expiry is not kept: see {@link
+     * #expiresAt} and {@link #expiringAt}.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
         return Cancellation.write(update(key, change, Runnable::run));

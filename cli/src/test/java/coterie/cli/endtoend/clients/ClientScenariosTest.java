@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
+import coterie.cli.api.ApiClient.ApiResponse;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.replication.transport.TestCertificateAuthority;
@@ -353,6 +354,7 @@ class ClientScenariosTest {
                 coterie = Coterie(*os.environ["NODES"].split(","), timeout=60)
                 """);
         assertSucceedsOn(PYTHONS, "guide.py");
+        assertUpdateKeptTheExpiry();
     }
 
     @Test
@@ -366,6 +368,15 @@ class ClientScenariosTest {
                 """);
         shell.assertSucceeds("tsc --target es2022 guide.ts");
         assertSucceedsOn(NODE_RUNTIMES, "guide.js");
+        assertUpdateKeptTheExpiry();
+    }
+
+    /** Deletes the guides' key afterwards, so that the next guide must write it itself. */
+    private static void assertUpdateKeptTheExpiry() {
+        ApiResponse read = cluster.client(0).get("/v1/kv/trials/ann");
+        assertThat(read.body()).asString(StandardCharsets.UTF_8).isEqualTo("2");
+        assertThat(read.header("Coterie-Expires")).isNotNull();
+        CliResult.run("delete", "trials", "ann", "--url", cluster.url(0)).assertSuccess();
     }
 
     /**
@@ -477,7 +488,7 @@ class ClientScenariosTest {
                         unknown: repeat with the same id
                         partial: repeat later
                         not counted: forbidden
-                        too few replicas: repeat later
+                        failed: partial
                         """);
     }
 
