@@ -123,7 +123,7 @@ record Recommendation(
     }
 
     private boolean isTooStale(Staleness.Row measured) {
-        return !isAllowed(PERCENT * measured.stale() / measured.checked());
+        return !isAllowed(measured.stalePercent());
     }
 
     private boolean isAllowed(double stalePercent) {
