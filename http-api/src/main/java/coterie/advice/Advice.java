@@ -109,8 +109,8 @@ public record Advice(
      * @param measured the bucket's checked reads with this setting, or null
      * @param survives null only from a node before 0.8
      * @param passedOver why the setting is not recommended, or null if it is
-     * @param decidedBy what shows whether it is fresh enough: {@code measured}, {@code prediction}
-     *     or {@code overlap}. Null if nothing does, or from a node before 0.9
+     * @param decidedBy what shows whether it is fresh enough: "measured", "prediction" or
+     *     "overlap". Null if nothing does, or from a node before 0.9
      */
     public record Setting(
             int r,

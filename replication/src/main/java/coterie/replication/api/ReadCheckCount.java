@@ -93,9 +93,7 @@ public record ReadCheckCount(
         this(setting, checked, stale, unknown, missedMillis, Doubts.NONE, Weights.NONE);
     }
 
-    /**
-     * @param percent the probability with which the read was checked
-     */
+    /** Counts one read, which was checked with this probability in percent. */
     public static ReadCheckCount of(Setting setting, Freshness freshness, int percent) {
         return new ReadCheckCount(
                         setting,

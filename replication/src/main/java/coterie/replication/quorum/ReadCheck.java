@@ -107,7 +107,7 @@ final class ReadCheck extends Operation<Void> {
             if (node.equals(shard().self())) {
                 replica.read(read.apply(0), reply -> onReply(node, reply));
             } else if (canAsk(node)) {
-                call(node, read::apply, reply -> onReply(node, reply), _ -> stopAwaiting(node));
+                call(node, read, reply -> onReply(node, reply), _ -> stopAwaiting(node));
             } else {
                 stopAwaiting(node);
             }

@@ -60,7 +60,7 @@ class ReadmeGuaranteesTest {
     /** A bucket's properties, and the header names and values of all requests to it. */
     private record Settings(String quorum, int r, int w, List<String> headers) {
         String bucket() {
-            return "%s-r%d-w%d".formatted(quorum, r, w);
+            return "%s-r%s-w%s".formatted(quorum, r, w);
         }
     }
 
