@@ -83,7 +83,8 @@ final class SyncOrderTest {
     void lmdbHasNoFlagThatSkipsASync() throws IOException, ReflectiveOperationException {
         LmdbTables tables = LmdbTables.open(root, SETTINGS);
         // In struct MDB_env, the flags follow three file descriptors.
-        int flags = ((Pointer) field(field(tables, "env"), "ptr")).getInt(3L * Integer.BYTES);
+        LmdbFile file = (LmdbFile) field(tables, "file");
+        int flags = ((Pointer) field(file.env(), "ptr")).getInt(3L * Integer.BYTES);
         tables.close();
 
         assertThat(EnvFlags.values())
