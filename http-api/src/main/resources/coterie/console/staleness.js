@@ -45,7 +45,7 @@ export function stalenessCard({ minutes, checkPercents, rows, notReporting, paus
       : note("No read has been checked."),
     note(
       `The nodes have compared ${checkPercents.join(" % or ")} % of the reads of the last ${minutes} minutes `,
-      "with all primaries, and more where traffic is light. ",
+      `with all primaries${checkPercents.some((percent) => percent > 0 && percent < 100) ? ", and more where traffic is light" : ""}. `,
       "A trial shows what the same reads would have returned with another R.",
       regional && " Sloppy and local reads are compared only within their region.",
     ),
