@@ -96,7 +96,7 @@ record Host(List<String> entry, String prelude) {
                             .redirectErrorStream(true)
                             .redirectOutput(output.toFile())
                             .start();
-            System.out.println(LocalTime.now(UTC) + " $ " + script.strip());
+            System.err.println(LocalTime.now(UTC) + " $ " + script.strip());
             return new Running(script, process, output);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -133,7 +133,7 @@ record Host(List<String> entry, String prelude) {
             process.descendants().forEach(ProcessHandle::destroyForcibly);
             int _ = Await.exitStatus(process.destroyForcibly());
             if (Files.exists(outputFile)) {
-                System.out.println(output());
+                System.err.println(output());
                 boolean _ = outputFile.toFile().delete();
             }
         }
