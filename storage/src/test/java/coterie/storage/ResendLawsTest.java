@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ResendLawsTest {
 
     private static void run(Fault fault) {
-        Property.forAll(2_000, Gen.longs(), seed -> new ResendHistory(seed, fault).run());
+        Property.forAll(8_000, Gen.longs(), seed -> new ResendHistory(seed, fault).run());
     }
 
     @Test
