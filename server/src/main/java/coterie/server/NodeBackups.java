@@ -108,9 +108,7 @@ record NodeBackups(
         public void pause() throws IOException {
             manifest = newManifest();
             if (!snapshot.pause(MAX_PAUSE)) {
-                throw new IOException(
-                        "%s. To back up the other members, stop %s and use --allow-missing"
-                                .formatted(whyPauseFailed(), cluster.self()));
+                throw new IOException(whyPauseFailed());
             }
             metadataService.readSnapshot(metadataLog::complete);
         }

@@ -41,8 +41,6 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class BackupAllCommand implements Subcommand {
 
-    private static final int MAX_ATTEMPTS = 4;
-
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec command;
@@ -59,8 +57,9 @@ public final class BackupAllCommand implements Subcommand {
     @Option(
             names = "--allow-missing",
             description =
-                    "continue without the members that are down; ordinary writes that only they"
-                            + " stored are left out. If more is missing, store the rest and exit with 1")
+                    "continue without the members that are down, or keep pausing too late; ordinary"
+                            + " writes that only they stored are left out. If more is missing,"
+                            + " store the rest and exit with 1")
     private boolean allowsMissing;
 
     @Option(
@@ -80,7 +79,7 @@ public final class BackupAllCommand implements Subcommand {
             names = "--retry-delay",
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description = "the wait before each of up to three further attempts; default: 10s")
+            description = "the wait after a failed attempt; default: 10s")
     private Duration retryDelay = Duration.ofSeconds(10);
 
     @Option(
@@ -268,7 +267,8 @@ public final class BackupAllCommand implements Subcommand {
 
     private Download downloadWithRetries(Path directory) throws IOException, InterruptedException {
         ApiClient api = client.client();
-        for (int attempt = 1; ; attempt++) {
+        BackupRetries retries = new BackupRetries(allowsMissing);
+        while (true) {
             ClusterDocument cluster = api.status();
             if (cluster.change() != null) {
                 throw failure(
@@ -276,16 +276,15 @@ public final class BackupAllCommand implements Subcommand {
                                 + " start it or use 'coterie cancel'. Until then, use 'coterie export-all'");
             }
             BackupParticipants participants =
-                    BackupParticipants.find(cluster, client.memberClients(api), allowsMissing);
+                    BackupParticipants.find(
+                            cluster, client.memberClients(api), allowsMissing, retries.leftOut());
             try (ClusterSnapshot snapshot =
                     new ClusterSnapshot(
                             participants.clients(), cluster.epoch(), options.headers())) {
                 System.err.println("paused writes for " + snapshot.take().toMillis() + " ms");
                 return new Download(participants, snapshot.download(directory));
             } catch (FailedAttemptException e) {
-                if (attempt == MAX_ATTEMPTS) {
-                    throw failure(attempt + " attempts failed, the last with: " + e.getMessage());
-                }
+                retries.onFailure(participants.clients().keySet(), e);
                 System.err.println("coterie: warning: starting again after: " + e.getMessage());
                 Thread.sleep(retryDelay);
             }

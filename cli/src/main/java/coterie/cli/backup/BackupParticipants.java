@@ -31,15 +31,23 @@ record BackupParticipants(SortedMap<String, ApiClient> clients) {
     private record Probe(
             ClusterDocument.Member member, @Nullable ApiClient client, String problem) {}
 
-    /** Probes the members at once, because each one behind a broken link takes a whole timeout. */
+    /**
+     * Probes the members at once, because each one behind a broken link takes a whole timeout.
+     *
+     * @param leftOut the members that count as missing even if they respond, each with the reason
+     */
     static BackupParticipants find(
-            ClusterDocument cluster, MemberClients clients, boolean allowsMissing) {
+            ClusterDocument cluster,
+            MemberClients clients,
+            boolean allowsMissing,
+            Map<String, String> leftOut) {
         List<Probe> probes =
                 cluster.members().stream()
                         .filter(member -> !member.state().equals("removed"))
                         .gather(
                                 Gatherers.mapConcurrent(
-                                        MAX_CONCURRENT_PROBES, member -> probe(member, clients)))
+                                        MAX_CONCURRENT_PROBES,
+                                        member -> probe(member, clients, leftOut.get(member.id()))))
                         .toList();
         SortedMap<String, ApiClient> participants = new TreeMap<>();
         List<String> missing = new ArrayList<>();
@@ -72,7 +80,13 @@ record BackupParticipants(SortedMap<String, ApiClient> clients) {
         return new BackupParticipants(participants);
     }
 
-    private static Probe probe(ClusterDocument.Member member, MemberClients clients) {
+    private static Probe probe(
+            ClusterDocument.Member member,
+            MemberClients clients,
+            @Nullable String reasonToLeaveOut) {
+        if (reasonToLeaveOut != null) {
+            return new Probe(member, null, reasonToLeaveOut);
+        }
         try {
             ApiClient client =
                     clients.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));

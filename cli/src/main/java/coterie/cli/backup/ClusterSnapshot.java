@@ -24,7 +24,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * One attempt to take the backups of all members at one instant.
@@ -50,8 +53,27 @@ final class ClusterSnapshot implements AutoCloseable {
     static final class FailedAttemptException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        FailedAttemptException(String message) {
-            super(message);
+        private final transient SortedMap<String, String> failures;
+        private final transient SortedMap<String, String> lateMembers;
+
+        /** Both maps have a cause for each member. */
+        FailedAttemptException(
+                SortedMap<String, String> failures, SortedMap<String, String> lateMembers) {
+            super(describe(failures, lateMembers));
+            this.failures = failures;
+            this.lateMembers = lateMembers;
+        }
+
+        /** The members that did not pause in time, each with the cause. */
+        SortedMap<String, String> lateMembers() {
+            return lateMembers;
+        }
+
+        private static String describe(Map<String, String> failures, Map<String, String> late) {
+            return Stream.concat(failures.entrySet().stream(), late.entrySet().stream())
+                    .map(member -> member.getKey() + ": " + member.getValue())
+                    .distinct()
+                    .collect(Collectors.joining("; "));
         }
     }
 
@@ -70,21 +92,41 @@ final class ClusterSnapshot implements AutoCloseable {
     Duration take() throws FailedAttemptException {
         SortedMap<String, ApiClient> impatient = new TreeMap<>(members);
         impatient.replaceAll((_, client) -> client.withTimeout(PAUSE_TIMEOUT));
-        var _ = step(members, "prepare");
+        var _ = step(members, "prepare", (_, _) -> {});
+        PauseTimes times = new PauseTimes();
         long startNanos = System.nanoTime();
-        var _ = step(impatient, "pause");
-        rows = step(impatient, "resume").stream().mapToLong(Status::rows).sum();
+        try {
+            var _ = step(impatient, "pause", times::addPause);
+        } catch (FailedAttemptException e) {
+            SortedMap<String, String> late = times.beyondLimitWithout(e.failures.keySet());
+            late.putAll(e.failures);
+            throw new FailedAttemptException(e.failures, late);
+        }
+        try {
+            rows =
+                    step(impatient, "resume", times::addResume).stream()
+                            .mapToLong(Status::rows)
+                            .sum();
+        } catch (FailedAttemptException e) {
+            throw new FailedAttemptException(e.failures, times.late());
+        }
         return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
-    private List<Status> step(SortedMap<String, ApiClient> clients, String name)
+    private List<Status> step(
+            SortedMap<String, ApiClient> clients, String name, BiConsumer<String, Duration> onTime)
             throws FailedAttemptException {
         return onAll(
                 clients,
                 (member, client) -> {
-                    Status status =
-                            client.request("POST", path() + "/" + name, headers, null)
-                                    .as(Status.class);
+                    long startNanos = System.nanoTime();
+                    ApiClient.ApiResponse response;
+                    try {
+                        response = client.request("POST", path() + "/" + name, headers, null);
+                    } finally {
+                        onTime.accept(member, Duration.ofNanos(System.nanoTime() - startNanos));
+                    }
+                    Status status = response.as(Status.class);
                     if (!member.equals(status.node()) || status.epoch() != epoch) {
                         throw new ProblemException(
                                 "expected %s in epoch %s, but %s responded in epoch %s"
@@ -136,7 +178,7 @@ final class ClusterSnapshot implements AutoCloseable {
                         CompletableFuture.supplyAsync(
                                 () -> request.apply(member, client), threads)));
         List<T> results = new ArrayList<>();
-        List<String> failures = new ArrayList<>();
+        SortedMap<String, String> failures = new TreeMap<>();
         for (Map.Entry<String, CompletableFuture<T>> member : running.entrySet()) {
             try {
                 results.add(member.getValue().get());
@@ -147,14 +189,14 @@ final class ClusterSnapshot implements AutoCloseable {
                 switch (cause) {
                     case ProblemException problem when problem.isAccessDenied() -> throw problem;
                     case ProblemException _, UnreachableException _ ->
-                            failures.add(member.getKey() + ": " + cause.getMessage());
+                            failures.put(member.getKey(), String.valueOf(cause.getMessage()));
                     case RuntimeException other -> throw other;
                     default -> throw new CompletionException(cause);
                 }
             }
         }
         if (!failures.isEmpty()) {
-            throw new FailedAttemptException(String.join("; ", failures));
+            throw new FailedAttemptException(failures, new TreeMap<>());
         }
         return results;
     }

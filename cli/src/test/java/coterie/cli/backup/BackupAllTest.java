@@ -107,7 +107,7 @@ class BackupAllTest {
     }
 
     @Test
-    void aMemberWithAStoppedShardIsNamedWithTheWayOut() throws Exception {
+    void aMemberWithAStoppedShardIsLeftOutOnlyOnRequest() throws Exception {
         start(3, 1);
         cluster.stop(2);
         // With a file in its place, the shard cannot be opened again.
@@ -117,11 +117,13 @@ class BackupAllTest {
         PartitionableCluster.await(
                 "n3 is ready", () -> cluster.api(2).get("/health/ready").status() == 200);
 
-        assertThat(backUp(0, "--allow-missing").err())
-                .contains("backup-failed", "a shard has stopped", "stop n3", "--allow-missing");
+        assertThat(backUp(0, "--work=" + data).err())
+                .contains("backup-failed", "a shard has stopped", "--allow-missing", "without n3");
 
-        cluster.kill(2);
-        backUp(0, "--allow-missing").assertSuccess();
+        CliResult allowed = backUp(0, "--allow-missing");
+
+        allowed.assertSuccess();
+        assertThat(allowed.err()).containsPattern("left out: n3 .*a shard has stopped");
     }
 
     @Test
