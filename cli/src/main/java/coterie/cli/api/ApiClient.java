@@ -525,9 +525,17 @@ public final class ApiClient {
     }
 
     private JsonNode bucketProperties(String bucket, Map<String, String> headers) {
+        return ResponseJson.parse(getBucket(bucket, headers).body());
+    }
+
+    /** Whether keys may still be on the replicas of an earlier {@code n} only. */
+    public boolean isChangingN(String bucket, Map<String, String> headers) {
+        return getBucket(bucket, headers).header("Coterie-Earlier-N") != null;
+    }
+
+    private ApiResponse getBucket(String bucket, Map<String, String> headers) {
         String name = PercentEncoding.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
-        return ResponseJson.parse(
-                request("GET", "/v1/buckets/" + name, headers, null).requireSuccess().body());
+        return request("GET", "/v1/buckets/" + name, headers, null).requireSuccess();
     }
 
     public ApiResponse get(String target) {

@@ -280,6 +280,13 @@ public final class ExportCommand implements Subcommand {
             // so that the listing misses no key that they would find.
             listHeaders = KeyPages.completeListing(headers, r);
         }
+        // The listing's N of 1 makes it partial without any first primary, although that alone has
+        // only the keys with their own N. The warning names it, as it does for a higher R.
+        boolean listsWithOwnN = listHeaders.containsKey("Coterie-N");
+        if (listsWithOwnN) {
+            // Otherwise a fallback, which lacks the key, could be the only replica that is read.
+            readHeaders.put(ApiClient.OVERLAP_HEADER, "true");
+        }
         try (ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {
             Export export =
                     new Export(
@@ -299,7 +306,8 @@ public final class ExportCommand implements Subcommand {
                     listHeaders,
                     out.after(),
                     keys -> {
-                        if (pages.mayLackKeys()) {
+                        if (pages.mayLackKeys()
+                                && (!listsWithOwnN || api.isChangingN(pages.bucket(), headers))) {
                             onPartial.run();
                         }
                         export.print(keys);

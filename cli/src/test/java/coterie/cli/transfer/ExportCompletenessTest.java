@@ -228,6 +228,33 @@ class ExportCompletenessTest {
     }
 
     @Test
+    void oneOfTwoReplicasIsEnoughUnlessNIsBeingRaised() throws Exception {
+        try (EmbeddedCluster cluster = cluster("three", 3)) {
+            cluster.awaitSafe();
+            setProperties(cluster, "pair?forget=earlier-n", "{\"n\":2}");
+            setProperties(cluster, "raised?forget=earlier-n", "{\"n\":1}");
+            for (int i = 0; i < 60; i++) {
+                cluster.run(0, "put", "pair", "k" + i, "v", "--w=all").assertSuccess();
+                cluster.run(0, "put", "raised", "k" + i, "v").assertSuccess();
+            }
+            cluster.kill(2);
+            await("n3 is down", () -> !cluster.api(0).status().members().get(2).reachable());
+            setProperties(cluster, "raised", "{\"n\":2}");
+
+            for (int node = 0; node < 2; node++) {
+                Path dump = directory.resolve("dump" + node);
+                CliResult export = cluster.run(node, "export-all", dump, "--allow-missing");
+
+                assertThat(export.status()).isEqualTo(1);
+                assertThat(dump.resolve("omitted.txt"))
+                        .content()
+                        .isEqualTo("missing-member n3\nincomplete-bucket raised\n");
+                assertThat(lines(dump, "pair", false)).hasSize(60);
+            }
+        }
+    }
+
+    @Test
     void missingShardWithOnlyCopiesIsNeverOmittedSilently() throws Exception {
         try (EmbeddedCluster cluster = cluster("three", 3)) {
             setProperties(cluster, "single?forget=earlier-n", "{\"n\":1}");
