@@ -11,7 +11,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,13 +95,40 @@ final class ReplicationBacklog {
     }
 
     private List<String> hintLines() {
-        return new TextTable<>(hints)
+        return new TextTable<>(
+                        repairs.size() > HealthSummary.MAX_DETAILED_MEMBERS
+                                ? hintsByTarget()
+                                : hints)
                 .column("HINTS FOR", row -> row.hints().target())
                 .column("HELD BY", HintRow::holder)
                 .column("HINTS", row -> row.hints().hints())
                 .column("BYTES", row -> row.hints().bytes())
                 .column("OLDEST", row -> row.hints().oldestAgeSeconds() + " s")
                 .lines();
+    }
+
+    private List<HintRow> hintsByTarget() {
+        Map<String, List<HintRow>> rows =
+                hints.stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        row -> row.hints().target(),
+                                        TreeMap::new,
+                                        Collectors.toList()));
+        return rows.values().stream().map(ReplicationBacklog::sum).toList();
+    }
+
+    private static HintRow sum(List<HintRow> rows) {
+        return new HintRow(
+                rows.size() == 1 ? rows.getFirst().holder() : rows.size() + " members",
+                new HintsDocument.Target(
+                        rows.getFirst().hints().target(),
+                        rows.stream().mapToLong(row -> row.hints().hints()).sum(),
+                        rows.stream().mapToLong(row -> row.hints().bytes()).sum(),
+                        rows.stream()
+                                .mapToLong(row -> row.hints().oldestAgeSeconds())
+                                .max()
+                                .orElseThrow()));
     }
 
     private void addStrongKeys(List<String> lines) {

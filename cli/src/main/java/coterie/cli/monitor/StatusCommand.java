@@ -90,13 +90,25 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 console.write(document);
                 console.line("");
             } else {
-                var _ = printHealth(console);
+                JsonNode safety = safety();
+                printHealth(safety, membersToSummarise(safety), console);
                 OutageOptions.print(forecast, console);
             }
         }
         if (!forecast.available()) {
             throw new ProblemException(
                     "requests would fail without " + String.join(", ", forecast.without()));
+        }
+    }
+
+    /** Without the members, every reason is printed, and the forecast is still useful. */
+    private List<Member> membersToSummarise(JsonNode safety) {
+        try {
+            return safety.path("reasons").isEmpty()
+                    ? List.of()
+                    : client().get("/v1/cluster").as(ClusterDocument.class).members();
+        } catch (UnreachableException | ProblemException _) {
+            return List.of();
         }
     }
 
@@ -188,7 +200,8 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     @Override
     public void print(ClusterDocument cluster, StandardOutput console) {
         MemberPoll poll = new MemberPoll(cluster, memberClients());
-        JsonNode safety = printHealth(console);
+        JsonNode safety = safety();
+        printHealth(safety, cluster.members(), console);
         console.line(
                 "cluster %s, epoch %s, %s partitions"
                         .formatted(cluster.cluster(), cluster.epoch(), cluster.partitions()));
@@ -296,12 +309,10 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 earlier, later, Duration.ofNanos(System.nanoTime() - reportedNanos));
     }
 
-    /** Prints the overall health with each cause and its remedy, and returns its document. */
-    private JsonNode printHealth(StandardOutput console) {
-        JsonNode safety = safety();
+    /** Prints the overall health with each cause and its remedy. */
+    private static void printHealth(JsonNode safety, List<Member> members, StandardOutput console) {
         console.line("health: " + safety.path("verdict").asText());
-        safety.path("reasons").forEach(reason -> console.line("  " + reason.path("text").asText()));
-        return safety;
+        HealthSummary.reasons(safety, members).forEach(reason -> console.line("  " + reason));
     }
 
     private static List<String> regionLines(JsonNode regions) {

@@ -37,6 +37,26 @@ class ReplicationBacklogTest {
     }
 
     @Test
+    void hintsOfMoreThanFiveMembersAreSummedForEachTarget() {
+        String node = "{\"antiEntropy\":{},\"hints\":[%s]}";
+        String hints = "{\"target\":\"%s\",\"hints\":2,\"bytes\":100,\"oldestAgeSeconds\":%s}";
+        add("n1", node.formatted(hints.formatted("n5", 7) + "," + hints.formatted("n4", 3)));
+        add("n2", node.formatted(hints.formatted("n5", 9)));
+        add("n3", node.formatted(hints.formatted("n5", 8)));
+        backlog.addUnresponsive("n4");
+        backlog.addUnresponsive("n5");
+        assertThat(backlog.lines()).contains("n5         n2       2      100    9 s");
+
+        backlog.addUnresponsive("n6");
+        assertThat(backlog.lines())
+                .startsWith(
+                        "HINTS FOR  HELD BY    HINTS  BYTES  OLDEST",
+                        "n4         n1         2      100    3 s",
+                        "n5         3 members  6      300    9 s",
+                        "");
+    }
+
+    @Test
     void emptyBacklogShowsNoHintsAndNoUnverifiedPartitions() {
         add("n1", "{\"hints\":[],\"unverified\":[],\"antiEntropy\":{\"keysRepaired\":0}}");
         assertThat(backlog.lines())
