@@ -5,7 +5,7 @@ import { card, field, h, latestOnlyLoader, note, show, table } from "./dom.js";
 import { keyEditor } from "./editor.js";
 import { propertiesForm } from "./properties.js";
 import { readKey } from "./values.js";
-import { formatBytes, formatCount } from "./words.js";
+import { formatBytes, formatCount, compareNames } from "./words.js";
 
 const KEYS_PER_PAGE = 25;
 const CONCURRENT_READS = 4;
@@ -17,7 +17,7 @@ const CONCURRENT_READS = 4;
 function describeGap({ partial, missingRegions, missingReplicas }) {
   if (missingRegions) return missingRegions.map((name) => `the region ${name} is unreachable`).join(" and ");
   if (partial) return "too few replicas responded";
-  return missingReplicas ? `${missingReplicas.join(", ")} did not respond` : "";
+  return missingReplicas ? `${missingReplicas.toSorted(compareNames).join(", ")} did not respond` : "";
 }
 
 /** @param {Bucket} bucket @param {string=} key */

@@ -3,7 +3,7 @@
 import { fetchJson } from "./api.js";
 import { card, h, latestOnlyLoader, note, show, svg, table } from "./dom.js";
 import { bucketsCard, hotKeysCard, repeatsAReport } from "./usage.js";
-import { memberColour, formatDuration, memberLabel, formatNumber } from "./words.js";
+import { memberColour, formatDuration, memberLabel, formatNumber, compareNames } from "./words.js";
 
 const HISTORY_MILLIS = 300_000;
 const MIN_CHART_SPAN_MILLIS = 30_000;
@@ -104,7 +104,13 @@ function chart(title, metric) {
       .join("")
       .split("|")
       .filter(Boolean)
-      .map((points) => svg("polyline", { class: memberColour(id), points: points + points.trim().split(" ").at(-1) })),
+      .map((points) =>
+        svg(
+          "polyline",
+          { class: memberColour(id), points: points + points.trim().split(" ").at(-1) },
+          svg("title", {}, id),
+        ),
+      ),
   );
   return card(
     title,
@@ -150,15 +156,17 @@ export function loadView() {
           earlierUsage = usage;
         },
       );
-      const rows = [...historyByNode].map(([id, { state, rates }]) => {
-        const latestRates = rates.at(-1);
-        return [
-          [memberLabel(id), state !== "ok" && h("span", { class: "bad" }, state)],
-          ...COLUMNS.map((metric) =>
-            latestRates && !Number.isNaN(latestRates[metric]) ? formatNumber(latestRates[metric]) : "–",
-          ),
-        ];
-      });
+      const rows = [...historyByNode]
+        .sort(([id], [otherId]) => compareNames(id, otherId))
+        .map(([id, { state, rates }]) => {
+          const latestRates = rates.at(-1);
+          return [
+            [memberLabel(id), state !== "ok" && h("span", { class: "bad" }, state)],
+            ...COLUMNS.map((metric) =>
+              latestRates && !Number.isNaN(latestRates[metric]) ? formatNumber(latestRates[metric]) : "–",
+            ),
+          ];
+        });
       const processIds = new Set([...historyByNode.values()].map((node) => node.counts?.pid).filter(Boolean));
       show(
         nodesPanel,

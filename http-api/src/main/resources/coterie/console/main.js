@@ -11,7 +11,7 @@ import { ringView } from "./ring.js";
 import { safetyView } from "./safety.js";
 import { tablesView } from "./tables.js";
 import { trialView } from "./trial.js";
-import { VERDICT_LABELS, describeAccess, memberColour, formatCount } from "./words.js";
+import { VERDICT_LABELS, describeAccess, memberColour, formatCount, sortedBy } from "./words.js";
 
 const POLL_MILLIS = 2_000;
 
@@ -70,6 +70,7 @@ function openCurrentPage() {
 async function readLocalState() {
   const readRing = () => fetchJson("v1/cluster/ring");
   const [cluster, ring] = await Promise.all([fetchJson("v1/cluster"), state?.ring ?? readRing(), loadCaller()]);
+  cluster.members = sortedBy(cluster.members, "id");
   return { cluster, ring: ring.epoch === cluster.epoch ? ring : await readRing() };
 }
 

@@ -2,7 +2,7 @@
 /** @import {Plan} from "./types.js" */
 import { fetchJson } from "./api.js";
 import { taskHandler, h, note, show, table } from "./dom.js";
-import { formatBytes, formatCount, memberLabel } from "./words.js";
+import { formatBytes, formatCount, memberLabel, compareNames } from "./words.js";
 
 /**
  * @typedef {object} RingOperation
@@ -23,10 +23,12 @@ function movesSummary(plan) {
     table(
       "What moves",
       ["From", "To", "Partitions"],
-      [...movesByRoute].map(([route, moves]) => [
-        ...route.split(" ").map(memberLabel),
-        moves.map((move) => move.partition).join(", "),
-      ]),
+      [...movesByRoute]
+        .sort(([route], [otherRoute]) => compareNames(route, otherRoute))
+        .map(([route, moves]) => [
+          ...route.split(" ").map(memberLabel),
+          moves.map((move) => move.partition).join(", "),
+        ]),
     ),
   ];
 }

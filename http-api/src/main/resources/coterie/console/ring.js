@@ -3,7 +3,9 @@
 import { fetchJson, pathOf, fetchPreferenceList } from "./api.js";
 import { card, field, h, latestOnlyLoader, note, options, show, svg, table } from "./dom.js";
 import { progressCard } from "./progress.js";
+import { describeOutages } from "./reasons.js";
 import {
+  COLOUR_COUNT,
   formatBytes,
   memberColour,
   formatCount,
@@ -106,7 +108,7 @@ function regionsCard(regions) {
 }
 
 /** @param {State} state @param {boolean} byZone */
-function membersCard({ cluster, storage }, byZone) {
+function membersCard({ cluster, safety, storage }, byZone) {
   const hasRegions = new Set(cluster.members.map((member) => member.region)).size > 1;
   const usages = new Map(storage?.nodes.map((node) => [node.id, node.storage]));
   const rows = cluster.members.map((member) => {
@@ -127,6 +129,7 @@ function membersCard({ cluster, storage }, byZone) {
   const headers = ["Zone", "State", "Partitions", "Weight", "Role in the metadata log"];
   return card(
     "Members",
+    safety && describeOutages(safety, cluster.members).map((text) => h("p", { class: "bad" }, text)),
     table(
       "Members",
       ["Member", ...(hasRegions ? ["Region"] : []), ...headers, "Version", "Keys", "Disk used", "Disk free"],
@@ -237,7 +240,7 @@ export function ringView() {
   );
   const byZoneCheckbox = h("input", { type: "checkbox", oninput: render });
   const progressPanel = h("div");
-  const membersPanel = h("div", { class: "stack" });
+  const membersPanel = h("div", { class: "stack all-rows" });
   const finder = keyFinder(selectPartition);
   /** @type {State} */
   let state;
@@ -297,6 +300,11 @@ export function ringView() {
     ),
     onOpen: finder.onOpen,
     update(newState) {
+      if (!state) {
+        // Members would share colours.
+        const { members } = newState.cluster;
+        byZoneCheckbox.checked = members.length > COLOUR_COUNT && new Set(members.map(({ zone }) => zone)).size > 1;
+      }
       state = newState;
       render();
     },

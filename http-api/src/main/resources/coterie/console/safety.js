@@ -1,8 +1,9 @@
 // The Safety view: an overall verdict on whether the data is safe, followed by the reasons.
-/** @import {Partition, RepairRound, Safety, Verdict, View} from "./types.js" */
+/** @import {Member, Partition, RepairRound, Safety, Verdict, View} from "./types.js" */
 import { fetchJson, sendChecked, hasRole } from "./api.js";
 import { taskHandler, card, h, latestOnlyLoader, note, show, table } from "./dom.js";
-import { formatBytes, formatCount, formatDuration, memberLabel } from "./words.js";
+import { hintBacklogs, summariseReasons } from "./reasons.js";
+import { formatBytes, formatCount, formatDuration, memberLabel, compareNames, sortedBy } from "./words.js";
 
 /** @type {Record<Verdict, string>} */
 const VERDICT_EXPLANATIONS = {
@@ -15,10 +16,13 @@ const VERDICT_EXPLANATIONS = {
 /**
  * Shows the most serious reason with its remedy, an explanation of the verdict, and the other reasons.
  * @param {Safety} safety
+ * @param {Member[]} members
  */
-function verdictCard({ verdict, reasons }) {
+function verdictCard(safety, members) {
+  const { verdict } = safety;
+  const reasons = summariseReasons(safety, members);
   const otherReasons = verdict === "safe" ? reasons : reasons.slice(1);
-  const headline = verdict === "safe" ? "Every replica is reachable and verified." : reasons[0]?.text;
+  const headline = verdict === "safe" ? "Every replica is reachable and verified." : reasons[0];
   return card(
     h("span", { class: `answer ${verdict}` }, headline),
     h("p", {}, VERDICT_EXPLANATIONS[verdict]),
@@ -26,7 +30,7 @@ function verdictCard({ verdict, reasons }) {
       h(
         "ul",
         {},
-        otherReasons.map((reason) => h("li", {}, reason.text)),
+        otherReasons.map((reason) => h("li", {}, reason)),
       ),
   );
 }
@@ -51,15 +55,13 @@ function describeRepairRound(round) {
 
 /** @param {Safety} safety */
 function hintsCard(safety) {
-  const rows = safety.nodes.flatMap((node) =>
-    node.hints.map((backlog) => [
-      memberLabel(backlog.target),
-      memberLabel(node.id),
-      backlog.hints,
-      formatBytes(backlog.bytes),
-      formatDuration(backlog.oldestAgeSeconds),
-    ]),
-  );
+  const rows = hintBacklogs(safety).map((backlog) => [
+    memberLabel(backlog.target),
+    backlog.holders.length > 1 ? `${backlog.holders.length} members` : backlog.holders.map(memberLabel),
+    backlog.hints,
+    formatBytes(backlog.bytes),
+    formatDuration(backlog.oldestAgeSeconds),
+  ]);
   return card(
     "Hints",
     rows.length > 0
@@ -77,8 +79,8 @@ function formatRanges(ids) {
 /** @param {Partition} partition */
 const describeFaults = ({ missing, unverified }) =>
   [
-    ...missing.toSorted().map((id) => `${id} is missing`),
-    ...unverified.toSorted().map((id) => `${id} is unverified`),
+    ...missing.toSorted(compareNames).map((id) => `${id} is missing`),
+    ...unverified.toSorted(compareNames).map((id) => `${id} is unverified`),
   ].join(", ");
 
 /** @param {Partition[]} group */
@@ -91,7 +93,11 @@ function oldestRepairTime(group) {
 function partitionsCard(partitions) {
   const faultCount = (/** @type {Partition} */ partition) => partition.missing.length + partition.unverified.length;
   const groups = Map.groupBy(
-    partitions.toSorted((partition, otherPartition) => faultCount(otherPartition) - faultCount(partition)),
+    partitions.toSorted(
+      (partition, otherPartition) =>
+        faultCount(otherPartition) - faultCount(partition) ||
+        compareNames(describeFaults(partition), describeFaults(otherPartition)),
+    ),
     describeFaults,
   );
   const rows = [...groups].map(([state, group]) => [
@@ -132,10 +138,10 @@ export function safetyView(poll) {
       h("div", { class: "columns" }, card("Repair", repairPanel), hintsPanel),
       partitionsPanel,
     ),
-    update({ safety }) {
+    update({ cluster, safety }) {
       repairButton.disabled = !hasRole("admin");
       if (!safety) return show(verdictPanel, note("Waiting for the members …"));
-      show(verdictPanel, verdictCard(safety));
+      show(verdictPanel, verdictCard(safety, cluster.members));
       availabilityLoader(
         () => fetchJson("v1/cluster/availability"),
         (forecast) => show(availabilityPanel, availabilityList(forecast)),
@@ -145,7 +151,7 @@ export function safetyView(poll) {
         table(
           "Repair",
           ["Member", "Responding", "Anti-entropy repair"],
-          safety.nodes.map((node) => [
+          sortedBy(safety.nodes, "id").map((node) => [
             memberLabel(node.id),
             node.state === "ok" ? "yes" : h("span", { class: "bad" }, node.state),
             describeRepairRound(node.antiEntropy),

@@ -1,7 +1,7 @@
 // How stale the checked reads were, as /v1/cluster/staleness reports it.
 /** @import {Staleness, StalenessEstimate, StalenessRow} from "./types.js" */
 import { card, note, table } from "./dom.js";
-import { formatNumber } from "./words.js";
+import { formatNumber, compareNames } from "./words.js";
 
 /** The name of the row for the buckets that have found no room. */
 const OTHER = "*";
@@ -13,7 +13,7 @@ function formatAge(millis) {
 }
 
 /** @param {string} text @param {string[]} names */
-const namesNote = (text, names) => names.length > 0 && note(`${text}: ${names.join(", ")}.`);
+const namesNote = (text, names) => names.length > 0 && note(`${text}: ${names.toSorted(compareNames).join(", ")}.`);
 
 /** @param {StalenessRow} row */
 const nameOf = (row) =>

@@ -1,7 +1,7 @@
 // Who causes the load, as /v1/cluster/usage reports it.
 /** @import {ClusterUsage, UsageCount, UsageRow} from "./types.js" */
 import { card, h, note, table } from "./dom.js";
-import { formatBytes, formatNumber } from "./words.js";
+import { formatBytes, formatNumber, compareNames } from "./words.js";
 
 const MAX_ROWS = 20;
 
@@ -88,7 +88,7 @@ export function bucketsCard(earlier, usage) {
       note("Other: rejected with 429 before the bucket was known, or rarely used."),
     rows.length < usage.rows.length && note(`${usage.rows.length - rows.length} quieter rows are not shown.`),
     usage.notReporting.length > 0 &&
-      note(`Not reporting, because they are down or older: ${usage.notReporting.join(", ")}.`),
+      note(`Not reporting, because they are down or older: ${usage.notReporting.toSorted(compareNames).join(", ")}.`),
   );
 }
 

@@ -2,11 +2,17 @@
 /** @import {Cluster, Verdict} from "./types.js" */
 import { h } from "./dom.js";
 
-const COLOUR_COUNT = 8;
+export const COLOUR_COUNT = 8;
 const NUMBER_FORMAT = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 });
 
 /** @type {Record<Verdict, string>} */
 export const VERDICT_LABELS = { safe: "Safe", unknown: "Unknown", degraded: "Degraded", "at-risk": "At risk" };
+
+/** Puts n2 before n10. */
+export const compareNames = new Intl.Collator("en", { numeric: true }).compare;
+
+/** @template {string} K @template {Record<K, string>} T @param {T[]} items @param {K} name */
+export const sortedBy = (items, name) => items.toSorted((item, other) => compareNames(item[name], other[name]));
 
 /** @param {number} value */
 export const formatNumber = (value) => NUMBER_FORMAT.format(value);

@@ -45,6 +45,28 @@ class ConsoleTest extends ConsoleFixture {
             }
             """;
 
+    /** Reports six members in the order of a node, of which the two in the zone b are down. */
+    private static final String LARGE_CLUSTER_FETCH =
+            """
+            async (url, options) => {
+              const body = await (await realFetch(url, options)).json();
+              const [ids, down] = [["n1", "n10", "n11", "n2", "n3", "n4"], ["n10", "n2"]];
+              if (/cluster$/.test(url)) {
+                body.members = ids.map((id) => ({ ...body.members[0], id, zone: down.includes(id) ? "b" : "a" }));
+              } else if (/safety$/.test(url)) {
+                const hints = down.map((target) => ({ target, hints: 2, bytes: 10, oldestAgeSeconds: 9 }));
+                body.verdict = "degraded";
+                body.nodes = ids.map((id) =>
+                  down.includes(id) ? { id, state: "unreachable", hints: [] } : { id, state: "ok", hints });
+                body.reasons = body.nodes.flatMap(({ id, state }) =>
+                  state === "ok"
+                    ? down.map((target) => ({ text: `${id} holds 2 hints for ${target}. Delivery is automatic.` }))
+                    : { text: `${id} is unreachable. Restart it.` });
+              }
+              return Response.json(body);
+            }
+            """;
+
     @ParameterizedTest
     @CsvSource({"ring, ada", "safety, Start anti-entropy repair on this node", "change, Leave n4"})
     void updatesMoveNoControl(String view, String lastControl) {
@@ -57,6 +79,22 @@ class ConsoleTest extends ConsoleFixture {
             browser.runScript("scrollTo(0, document.body.scrollHeight)");
             assertNoControlMoves(() -> poll("realFetch", "4 members · epoch"));
         });
+    }
+
+    @Test
+    void largeClusterIsSortedAndLeadsWithTheZoneThatIsDown() {
+        open("safety");
+        browser.awaitText("4 members");
+        browser.runScript("window.realFetch = fetch");
+
+        poll(
+                LARGE_CLUSTER_FETCH,
+                "on this node The zone b is down: its 2 members are unreachable .n2, n10.[^:]* replicas. "
+                        + "4 members hold 8 hints for n2. [^.]*. 4 members hold 8 hints for n10. [^.]*. What ");
+        browser.awaitText("n1 yes n2 unreachable n3 yes n4 yes n10 unreachable n11 yes");
+        browser.awaitText("n2 4 members 8 40 B 9 s n10 4 members 8 40 B 9 s");
+        browser.press("Overview");
+        browser.awaitText("The zone b is down.* n2 b .* n4 a .* n10 b ");
     }
 
     @Test
