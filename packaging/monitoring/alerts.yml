@@ -1,8 +1,16 @@
 # For Prometheus' rule_files. The job that scrapes the nodes must be named coterie.
 # Each runbook is a section of the manual, relative to the repository or to /usr/share/coterie.
+# What many nodes report alike is one alert for all targets whose labels differ only in `instance`.
 groups:
   - name: coterie
     rules:
+      # The members for which CoterieNodeDown fires: the targets that are down, but no more than the cluster lacks,
+      # because a removed node may still be a target. Alerts leave out what these members explain.
+      - record: coterie:members_down
+        expr: >-
+          sum without (instance) (1 - up{job="coterie"})
+          < (max without (instance) (sum without (state) (coterie_members)) - sum without (instance) (up{job="coterie"}))
+          or max without (instance) (sum without (state) (coterie_members)) - sum without (instance) (up{job="coterie"})
       - alert: CoterieNodeDown
         expr: up{job="coterie"} == 0 or coterie_ready == 0
         for: 1m
@@ -11,39 +19,48 @@ groups:
           summary: "{{ $labels.instance }} accepts no requests. /health/ready gives the reason."
           runbook: docs/failures.md#troubleshooting
       - alert: CoterieMemberUnreachable
-        expr: coterie_peers_unreachable > 0
+        expr: >-
+          count without (instance) (
+            coterie_peers_unreachable > 0
+            unless coterie_peers_unreachable <= ignoring (instance) group_left () coterie:members_down)
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} cannot reach a member. 'coterie status' names it: restart it, or replace it."
+          summary: "{{ $value }} of the nodes cannot reach a member. 'coterie status' names it: restart it, or replace it."
           runbook: docs/failures.md#troubleshooting
       - alert: CoterieRegionUnreachable
-        expr: coterie_region_reachable_members == 0
+        expr: count without (instance) (coterie_region_reachable_members == 0)
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} reaches no member of the region {{ $labels.region }}. Restore the network, or see docs/regions.md."
+          summary: "{{ $value }} of the nodes can reach no member of the region {{ $labels.region }}. Restore the network, or see docs/regions.md."
           runbook: docs/regions.md#monitoring
       - alert: CoterieRegionLags
-        expr: coterie_region_lag_seconds > 600 and on (instance) coterie_region_oldest == 0
+        expr: >-
+          max without (instance) (coterie_region_lag_seconds > 600 and on (instance) coterie_region_oldest == 0)
+          unless (min without (instance) (coterie_region_members - coterie_region_reachable_members) > 0
+            and ignoring (region) coterie:members_down > 0)
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has writes that the region {{ $labels.region }} has not confirmed for 10 minutes. 'coterie status' gives the reason."
+          summary: "The region {{ $labels.region }} has not confirmed some writes for 10 minutes. 'coterie status' gives the reason."
           runbook: docs/regions.md#monitoring
       - alert: CoterieChangeStuck
-        expr: coterie_change_waits_for > 0
+        expr: max without (instance) (coterie_change_waits_for) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} reports a ring change that is blocked by an unreachable member. Restart the member, or cancel the change."
+          summary: "A ring change is blocked by an unreachable member. Restart the member, or cancel the change."
           runbook: docs/operating.md#change-the-members
       - alert: CoterieHintsOld
-        expr: coterie_hints_oldest_age_seconds > 600
+        expr: >-
+          max without (instance) (coterie_hints_oldest_age_seconds) > 600
+          unless (max without (instance, peer) (label_replace(coterie_peer_latency_seconds, "target", "$1", "peer", "(.*)")) == 0
+            and ignoring (target) coterie:members_down > 0)
         for: 1m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has held hints for {{ $labels.target }} for 10 minutes. Check that the target is running and has disk space."
+          summary: "Hints for {{ $labels.target }} have been pending for 10 minutes. Check that the target is running and has disk space."
           runbook: docs/failures.md#troubleshooting
       - alert: CoterieStaleReads
         expr: >-
@@ -141,18 +158,22 @@ groups:
           summary: "{{ $labels.instance }} started from an old copy of its data directory. No action is needed if you restored it on purpose."
           runbook: docs/node-backups.md#copies-of-a-data-directory
       - alert: CoterieUnverified
-        expr: coterie_unverified_partitions > 0
+        expr: count without (instance) (coterie_unverified_partitions > 0)
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has replicas that may differ. Check that the members can reach each other."
+          summary: "Replicas may differ, according to {{ $value }} of the nodes. 'coterie status' names them. Check that the members can reach each other."
           runbook: docs/failures.md#troubleshooting
       - alert: CoterieReclaimOverdue
-        expr: coterie_reclaim_overdue_seconds > 6 * 3600
+        expr: >-
+          count without (instance) (
+            coterie_reclaim_overdue_seconds > 6 * 3600
+            unless (coterie_reclaim_overdue_seconds{kind=~"tombstones|folds|strong_tombstones"}
+              and ignoring (instance, kind) coterie:members_down > 0))
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has not freed space for six hours ({{ $labels.kind }}), so its disk keeps growing."
+          summary: "{{ $value }} of the nodes could not free space for six hours ({{ $labels.kind }}), so disk usage keeps growing."
           runbook: docs/operating.md#tombstones
       - alert: CoterieStrongKeysAtRisk
         expr: coterie_strong_lost_partitions + coterie_strong_unrepaired_keys > 0
@@ -197,11 +218,11 @@ groups:
           summary: "{{ $labels.instance }} has a certificate that expires within a week. 'coterie status' says how to renew it."
           runbook: docs/failures.md#troubleshooting
       - alert: CoterieBackupOld
-        expr: time() - max_over_time(coterie_backup_last_timestamp_seconds[2d]) > 86400
+        expr: count without (instance) (time() - max_over_time(coterie_backup_last_timestamp_seconds[2d]) > 86400)
         for: 1d
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has not been backed up for two days."
+          summary: "The last backup of {{ $value }} of the nodes is two days old."
           runbook: docs/backup.md#monitoring
       - alert: CoterieFilesRunOut
         expr: process_files_open_files{job="coterie"} / process_files_max_files > 0.8
