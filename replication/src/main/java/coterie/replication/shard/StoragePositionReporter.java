@@ -98,8 +98,10 @@ final class StoragePositionReporter {
             RollbackWitnesses witnesses = node.rollbackWitnesses();
             List<NodeId> members = witnesses == null ? List.of() : witnesses.connectedWitnesses();
             NodeId fallback = null;
+            // Each node begins after itself, or the first member would get everybody's reports.
+            int first = -Collections.binarySearch(members, node.self()) - 1;
             for (int i = 0; i < members.size(); i++) {
-                NodeId member = members.get(i);
+                NodeId member = members.get(Math.floorMod(first + i, members.size()));
                 if (node.isReachable(member) && isPreferredWitness(member)) {
                     reportTo(member);
                     return;
