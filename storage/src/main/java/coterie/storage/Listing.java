@@ -41,6 +41,18 @@ public record Listing(
         this(partition, bucket, prefix, after, limit, false, Value.NO_TIME);
     }
 
+    /** Returns this listing from another key on, with at most its own limit. */
+    public Listing rest(byte @Nullable [] newAfter, int maxKeys) {
+        return new Listing(
+                partition,
+                bucket,
+                prefix,
+                newAfter,
+                Math.min(limit, maxKeys),
+                lastWriteWins,
+                nowMillis);
+    }
+
     /** Whether a reader would find the key. */
     public boolean isLive(Siblings siblings) {
         return !siblings.visibleAt(nowMillis, lastWriteWins).isAbsent();

@@ -15,6 +15,11 @@ public record RegisterListing(
         Listing keys, long maxBytes, int maxRunKeys, RegisterTombstones tombstones)
         implements TableScan<RegisterListing.Result> {
 
+    /** Returns this listing for other keys. */
+    public RegisterListing of(Listing otherKeys) {
+        return new RegisterListing(otherKeys, maxBytes, maxRunKeys, tombstones);
+    }
+
     /**
      * A page of rows, together with the row of state that the whole partition shares. That row is
      * no newer than the others.

@@ -17,6 +17,7 @@ public sealed interface TableScan<P>
                 HintScan,
                 Listing,
                 RegisterListing,
+                MergedListing,
                 RangeScan,
                 ChangeScan,
                 StampScan,

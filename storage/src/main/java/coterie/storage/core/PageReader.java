@@ -12,6 +12,7 @@ import coterie.storage.HintLookup;
 import coterie.storage.HintScan;
 import coterie.storage.KeyRange;
 import coterie.storage.Listing;
+import coterie.storage.MergedListing;
 import coterie.storage.Page;
 import coterie.storage.PurgeLookup;
 import coterie.storage.RangeScan;
@@ -163,7 +164,12 @@ final class PageReader {
                     case RegisterRowScan scan -> registerRows(scan);
                     case RegisterLookup lookup -> registerRows(lookup);
                     case StampScan scan -> new ChangeIndexRows(rows).stamps(scan);
-                    case ChangeScan _, RangeScan<?> _, Listing _, RegisterListing _, ScrubScan _ ->
+                    case ChangeScan _,
+                            RangeScan<?> _,
+                            Listing _,
+                            RegisterListing _,
+                            MergedListing<?> _,
+                            ScrubScan _ ->
                             throw new IllegalArgumentException(
                                     "this scan takes its own snapshots, so BackgroundReader must run it");
                 };

@@ -1,6 +1,7 @@
 package coterie.storage.core;
 
 import coterie.ring.Key;
+import coterie.ring.PartitionId;
 import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
 import coterie.storage.Listing;
@@ -17,19 +18,30 @@ import coterie.storage.merkle.VersionDigest;
 import coterie.storage.table.RegisterRowReader;
 import coterie.storage.table.RowKeys;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a page of a bucket's keys in key order, for range reads and listings.
- *
- * @param queuedReads the beginnings of the range reads that wait for this thread
- */
-record RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedReads) {
+/** Reads pages of a bucket's keys in key order, for one range read or listing. */
+final class RangeReader {
     /** After about this much, a scan loads ahead by itself. */
     private static final int BEGINNING_BYTES = 16 << 10;
+
+    private final Tables tables;
+    private final WriteBuffers buffers;
+    private final UpcomingReads queuedReads;
+    private long bytesRead;
+
+    /**
+     * @param queuedReads the beginnings of the range reads that wait for this thread
+     */
+    RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedReads) {
+        this.tables = tables;
+        this.buffers = buffers;
+        this.queuedReads = queuedReads;
+    }
 
     /**
      * A row as a scan sees it.
@@ -66,6 +78,49 @@ record RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedRead
             RecordLookup buffered = overlays.get(recordKey);
             return buffered != null ? buffered : view.record(recordKey);
         }
+    }
+
+    /** The work so far. A key counts with its value, but at least with a fixed size. */
+    long bytesRead() {
+        return bytesRead;
+    }
+
+    /**
+     * Returns each listing's first key in the index, which may be a deleted one, or null if it has
+     * none.
+     */
+    List<byte @Nullable []> firstKeys(ShardTable index, List<Listing> listings) {
+        List<KeyRange> ranges = listings.stream().map(Listing::keyRange).toList();
+        List<byte @Nullable []> keys = new ArrayList<>(ranges.size());
+        OverlayStack overlays = overlaysFor(index == ShardTable.LISTING);
+        try (ReadView view = tables.scanView().open()) {
+            view.expect(
+                    UpcomingReads.ofRows(
+                            index,
+                            () ->
+                                    ranges.stream()
+                                            .map(range ->
+                                                    concat(
+                                                            rowPrefix(range, true),
+                                                            range.lowerBound()))));
+            for (KeyRange range : ranges) {
+                byte[] prefix = rowPrefix(range, true);
+                try (MergingCursor cursor =
+                        new MergingCursor(
+                                overlays,
+                                view,
+                                index,
+                                concat(prefix, range.prefix()),
+                                concat(prefix, range.lowerBound()))) {
+                    keys.add(
+                            cursor.next()
+                                    ? Arrays.copyOfRange(
+                                            cursor.key(), prefix.length, cursor.key().length)
+                                    : null);
+                }
+            }
+        }
+        return keys;
     }
 
     Page<byte[], byte[]> keys(Listing listing) {
@@ -125,6 +180,12 @@ record RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedRead
     }
 
     RegisterListing.Result registers(RegisterListing listing) {
+        RegisterRow partitionRow = partitionRows(List.of(listing.keys().partition())).getFirst();
+        return new RegisterListing.Result(partitionRow, registers(listing, partitionRow));
+    }
+
+    Page<RangeEntry<RegisterRow>, Key> registers(
+            RegisterListing listing, RegisterRow partitionRow) {
         return registers(
                 new RangeScan.OfRegisters(
                         listing.keys().keyRange(),
@@ -132,26 +193,33 @@ record RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedRead
                         listing.maxBytes(),
                         listing.maxRunKeys(),
                         listing.tombstones()),
-                ShardTable.REGISTER_LISTING);
+                ShardTable.REGISTER_LISTING,
+                partitionRow);
     }
 
     RegisterListing.Result registers(RangeScan.OfRegisters scan) {
-        return registers(
-                scan, isOneCollection(scan) ? ShardTable.REGISTERS : ShardTable.REGISTER_LISTING);
+        RegisterRow partitionRow = partitionRows(List.of(scan.keys().partition())).getFirst();
+        ShardTable table =
+                isOneCollection(scan) ? ShardTable.REGISTERS : ShardTable.REGISTER_LISTING;
+        return new RegisterListing.Result(partitionRow, registers(scan, table, partitionRow));
     }
 
     /**
-     * Reads the partition-wide row first. It records whether the keys' rows are complete, so it
-     * must not be newer than they are.
+     * Must be read before the keys' rows. A partition's row records whether those are complete, so
+     * it must not be newer than they are.
      */
-    private RegisterListing.Result registers(RangeScan.OfRegisters scan, ShardTable table) {
-        RegisterRow partitionRow;
+    List<RegisterRow> partitionRows(List<PartitionId> partitions) {
         OverlayStack overlays = buffers.syncedOverlays();
         try (ReadView view = tables.scanView().open()) {
-            partitionRow =
-                    RegisterRowReader.partitionRow(
-                            new LayeredRows(overlays, view), scan.keys().partition());
+            LayeredRows rows = new LayeredRows(overlays, view);
+            return partitions.stream()
+                    .map(partition -> RegisterRowReader.partitionRow(rows, partition))
+                    .toList();
         }
+    }
+
+    private Page<RangeEntry<RegisterRow>, Key> registers(
+            RangeScan.OfRegisters scan, ShardTable table, RegisterRow partitionRow) {
         long generation = scan.tombstones().generation(partitionRow);
         Decoder<RegisterRow> decoder =
                 at -> {
@@ -169,7 +237,7 @@ record RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedRead
                                             + scan.tombstones().uncompressedBytes(row))
                             : new Decoded<>(null, stamp.digest(at.key()), 0);
                 };
-        return new RegisterListing.Result(partitionRow, read(scan, table, generation, decoder));
+        return read(scan, table, generation, decoder);
     }
 
     /**
@@ -191,7 +259,7 @@ record RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedRead
                 row -> Key.of(keys.bucket(), Arrays.copyOfRange(row, prefix.length, row.length));
         try (DeletedRunCache.Session cache =
                 buffers.deletedRuns().open(table, lower, upper, generation)) {
-            OverlayStack overlays = overlaysFor(scan);
+            OverlayStack overlays = overlaysFor(scan instanceof RangeScan.OfRecords);
             RangePageBuilder<V> page = new RangePageBuilder<>(scan, cache, keyOf);
             try (ReadView view = openView();
                     MergingCursor cursor =
@@ -229,6 +297,7 @@ record RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedRead
                             value == null
                                     ? new Decoded<>(null, VersionDigest.NONE, 0)
                                     : decoder.decode(at);
+                    bytesRead += Math.max(PageReader.MIN_BYTES_PER_KEY, decoded.bytes());
                     if (decoded.tombstone() != null) {
                         byte[] lastAdded =
                                 page.addDeleted(row, decoded.tombstone(), decoded.bytes());
@@ -296,11 +365,9 @@ record RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedRead
      * Waits for a group that is being published. A point read may already have returned one of its
      * keys, which the cache still counts as deleted.
      */
-    private OverlayStack overlaysFor(RangeScan<?> scan) {
+    private OverlayStack overlaysFor(boolean isForRecords) {
         return buffers.readAtomically(
-                scan instanceof RangeScan.OfRecords
-                        ? buffers::visibleOverlays
-                        : buffers::syncedOverlays);
+                isForRecords ? buffers::visibleOverlays : buffers::syncedOverlays);
     }
 
     /** Returns the bytes that precede the key in each row of the range. */
