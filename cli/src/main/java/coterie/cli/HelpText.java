@@ -64,6 +64,7 @@ final class HelpText {
                             "replace",
                             "set",
                             "cancel",
+                            "continue",
                             "upgrade",
                             "compact",
                             "scrub",

@@ -2,6 +2,7 @@ package coterie.cli;
 
 import coterie.cli.admin.CancelCommand;
 import coterie.cli.admin.CompactCommand;
+import coterie.cli.admin.ContinueCommand;
 import coterie.cli.admin.FencingFloorCommand;
 import coterie.cli.admin.LeaveCommand;
 import coterie.cli.admin.RemoveCommand;
@@ -211,6 +212,7 @@ public final class Main implements Runnable {
                         new ReplaceCommand(),
                         new SetCommand(),
                         new CancelCommand(),
+                        new ContinueCommand(),
                         new UpgradeCommand(),
                         new FencingFloorCommand(),
                         new AcceptLossCommand(),

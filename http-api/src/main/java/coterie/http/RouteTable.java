@@ -272,6 +272,7 @@ final class RouteTable {
         routes.at("/v1/cluster/members/{id}/replace", on(POST, ADMIN, whenReady(members::replace)));
         routes.at("/v1/cluster/members/{id}/trust", on(POST, ADMIN, members::trustCopiedDirectory));
         routes.at("/v1/cluster/cancel", on(POST, ADMIN, whenReady(members::cancel)));
+        routes.at("/v1/cluster/continue", on(POST, ADMIN, whenReady(members::continueWithout)));
         routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whenReady(members::acceptLoss)));
         UpgradeRoutes upgrade =
                 new UpgradeRoutes(dependencies.cluster(), dependencies.changes(), proposer);

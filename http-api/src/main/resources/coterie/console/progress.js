@@ -26,12 +26,13 @@ export function progressCard(change) {
         `${copiedCount} of ${formatCount(progress.copiesTotal, "replica")} copied; ${formatCount(progress.keys, "key")}, ${formatBytes(progress.bytes)}. `,
         describeRemainingTime(change, progress.secondsLeft),
       ),
-    change.waitsFor.map(({ member, to, silentSeconds, health }) =>
+    change.waitsFor.map(({ member, to, silentSeconds, health, optional }) =>
       h(
         "p",
         { class: "warn" },
         `Waiting for ${member} to ${to.replace("-", " ")}. `,
         health ? "Its disk does not work." : `It has been unreachable for ${formatDuration(silentSeconds)}.`,
+        optional && ` It stores no moved key, so "coterie continue --without ${member}" is possible.`,
       ),
     ),
   );

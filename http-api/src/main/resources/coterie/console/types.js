@@ -6,7 +6,7 @@
  * @typedef {{copiesTotal: number, copiesLeft: number, handoversLeft: number, keys: number, bytes: number,
  *   secondsLeft: ?number}} Progress
  * @typedef {{kind: string, member: string, by?: string, step: string, cancelled: boolean, progress: ?Progress,
- *   waitsFor: {member: string, to: string, silentSeconds: number, health?: string}[]}} Change
+ *   waitsFor: {member: string, to: string, silentSeconds: number, health?: string, optional?: boolean}[]}} Change
  * @typedef {{cluster: string, epoch: number, partitions: number, leader: ?string, members: Member[],
  *   change: ?Change}} Cluster
  * @typedef {{epoch: number, partitions: {id: number, preferenceList: string[], writesAlso?: string[]}[]}} Ring

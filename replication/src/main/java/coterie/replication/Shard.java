@@ -11,6 +11,7 @@ import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.repair.AntiEntropy;
+import coterie.replication.repair.MissedChangeRepair;
 import coterie.replication.repair.OrdinaryLag;
 import coterie.replication.repair.RepairContext;
 import coterie.replication.repair.RepairResponder;
@@ -21,6 +22,7 @@ import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.repair.hint.HintDelivery;
 import coterie.replication.repair.transfer.Transfers;
 import coterie.replication.report.MemberReportService;
+import coterie.replication.scan.KeyListings;
 import coterie.replication.scan.ScanCoordinator;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ExpiryLoop;
@@ -29,6 +31,7 @@ import coterie.replication.shard.ShardDependencies;
 import coterie.replication.shard.TreeRebuilder;
 import coterie.replication.strong.StrongShard;
 import coterie.replication.transport.message.FeedPeerRequest;
+import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
@@ -62,6 +65,7 @@ public final class Shard {
     private final AntiEntropy antiEntropy;
     private final OrdinaryLag ordinaryLag;
     private final ReplicaCountRaiser replicaCountRaiser;
+    private final MissedChangeRepair missedChangeRepair;
     private final TombstoneCollector tombstoneCollector;
     private final RepairResponder repairResponder;
     private final Scrub scrub;
@@ -102,6 +106,7 @@ public final class Shard {
         this.antiEntropy = new AntiEntropy(repair, droppedHintRepair, partitions);
         this.ordinaryLag = new OrdinaryLag(context, antiEntropy);
         this.replicaCountRaiser = new ReplicaCountRaiser(repair, antiEntropy, partitions);
+        this.missedChangeRepair = new MissedChangeRepair(context, antiEntropy, partitions);
         this.tombstoneCollector =
                 new TombstoneCollector(context, antiEntropy, prunedEntries, partitions);
         this.repairResponder = new RepairResponder(repair, antiEntropy, tombstoneCollector);
@@ -126,6 +131,7 @@ public final class Shard {
         antiEntropy.start();
         ordinaryLag.requireComparison();
         replicaCountRaiser.reconcile();
+        missedChangeRepair.reconcile();
         tombstoneCollector.start();
         scrub.start();
         transfers.start();
@@ -157,6 +163,7 @@ public final class Shard {
         context.trust().onMetadataChanged(before);
         corruptRecords.legacyGuard().onMetadataChanged(before);
         replicaCountRaiser.reconcile();
+        missedChangeRepair.reconcile();
         expiry.startIfSupported();
         indexer.reconcile();
     }
@@ -178,7 +185,13 @@ public final class Shard {
                 replica.storeHandedOffRecord(from, hintRequest);
             }
             case WriteRequest.ForwardWrite write -> coordinator.onForwardedWrite(from, write);
-            case PeerRequest.ListKeys list -> replica.serveKeyListing(from, list);
+            case PeerRequest.ListKeys list ->
+                    KeyListings.serve(context, list, reply -> context.reply(from, reply));
+            case ListPartitions list when list.isStrong() ->
+                    strongShard.serve(from, list, shardCount);
+            case ListPartitions list ->
+                    KeyListings.serve(
+                            context, list, shardCount, reply -> context.reply(from, reply));
             case ReadRange range when range.fetch().isStrong() -> strongShard.serve(from, range);
             case ReadRange range -> replica.serveRangeRead(from, range);
             case PeerRequest.Probe probe ->

@@ -16,6 +16,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Membership;
+import coterie.ring.MissedChanges;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.ShardTable;
 import java.nio.charset.StandardCharsets;
@@ -46,7 +47,8 @@ class EpochFilterTest {
                         current.membership().ring().withEpoch(newEpoch),
                         null,
                         new TreeSet<>(),
-                        new TreeMap<>());
+                        new TreeMap<>(),
+                        MissedChanges.NONE);
         return TestMetadata.of(membership);
     }
 

@@ -7,6 +7,7 @@ import coterie.ring.RingChangeResult.Rejected;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -30,23 +31,34 @@ import org.jspecify.annotations.Nullable;
  * @param formerMembers the ids of all former members, which are never reused
  * @param pendingDrops the members that must drop partitions after a finished or cancelled change,
  *     each with the epoch of that event; no tombstone is purged until they have done so
+ * @param missedChanges the members without which changes have continued
  */
 public record Membership(
         Epoch epoch,
         Ring ring,
         @Nullable PendingRingChange pendingChange,
         SortedSet<NodeId> formerMembers,
-        SortedMap<NodeId, Epoch> pendingDrops) {
+        SortedMap<NodeId, Epoch> pendingDrops,
+        MissedChanges missedChanges) {
 
     public Membership {
         formerMembers = Collections.unmodifiableSortedSet(new TreeSet<>(formerMembers));
         pendingDrops = Collections.unmodifiableSortedMap(new TreeMap<>(pendingDrops));
+        // Until then, a former replica may be the only one with a record that such a member lacked.
+        if (pendingChange == null && pendingDrops.isEmpty()) {
+            missedChanges = missedChanges.without(formerMembers);
+        }
     }
 
     /** Returns the membership of a newly bootstrapped cluster. */
     public static Membership initial(Ring ring) {
         return new Membership(
-                ring.epoch(), ring, null, Collections.emptySortedSet(), new TreeMap<>());
+                ring.epoch(),
+                ring,
+                null,
+                Collections.emptySortedSet(),
+                new TreeMap<>(),
+                MissedChanges.NONE);
     }
 
     /** Returns the rings that route requests in this epoch. */
@@ -139,7 +151,13 @@ public record Membership(
         PendingRingChange startedChange = new PendingRingChange(change, Step.BEGIN, false, newRing);
         return new Accepted(
                 newRing.hasSamePreferenceLists(ring) && !hasLiveDepartingMember(change)
-                        ? new Membership(epoch, ring, startedChange, formerMembers, pendingDrops)
+                        ? new Membership(
+                                        epoch,
+                                        ring,
+                                        startedChange,
+                                        formerMembers,
+                                        pendingDrops,
+                                        missedChanges)
                                 .completeChange()
                         : withPendingChange(startedChange));
     }
@@ -188,6 +206,69 @@ public record Membership(
     }
 
     /**
+     * Makes the change stop waiting for these members, in a new epoch. It does nothing if that
+     * change is not copying data, because it then waits for none of them.
+     *
+     * @param largestN the largest N that a request uses unless it names its own
+     */
+    public RingChangeResult continueWithout(RingChange change, Set<NodeId> members, int largestN) {
+        PendingRingChange pending = pendingChange;
+        if (pending == null
+                || !pending.change().equals(change)
+                || pending.step() != Step.BEGIN
+                || pending.isCancelled()
+                || missedChanges.skipped().containsAll(members)) {
+            return new Accepted(this);
+        }
+        SortedSet<NodeId> needed = membersNeededByChange(largestN);
+        for (NodeId member : new TreeSet<>(members)) {
+            if (!states().containsKey(member)) {
+                return new Rejected(Reason.UNKNOWN_MEMBER, member + " is not a member");
+            }
+            if (needed.contains(member)) {
+                return new Rejected(
+                        Reason.CONFLICT,
+                        ("the change cannot continue without %s, which joins, leaves, or stores keys"
+                                        + " that move with n up to %s. Start it, or remove it in the"
+                                        + " same change as any other dead member")
+                                .formatted(member, largestN));
+            }
+        }
+        return new Accepted(
+                with(missedChanges.skipping(members, ring, pending.targetRing(), largestN))
+                        .skipToEpoch(epoch.next()));
+    }
+
+    /**
+     * The members that the pending change cannot {@linkplain #continueWithout continue without}.
+     */
+    public SortedSet<NodeId> membersNeededByChange(int largestN) {
+        SortedSet<NodeId> needed =
+                MissedChanges.primariesOfMovedPartitions(
+                        ring, requirePendingChange().targetRing(), largestN);
+        states().forEach((member, state) -> {
+            if (state != MemberState.ACTIVE && state != MemberState.STANDBY) {
+                needed.add(member);
+            }
+        });
+        return needed;
+    }
+
+    /**
+     * Records that a member which has missed a change has compared these partitions with all their
+     * replicas. That counts only if the replicas are still the same, and have all records.
+     */
+    public Membership withCaughtUp(NodeId member, Set<PartitionId> partitions, Epoch at) {
+        return at.equals(epoch) && pendingChange == null && pendingDrops.isEmpty()
+                ? with(missedChanges.compared(member, partitions))
+                : this;
+    }
+
+    public Membership with(MissedChanges missed) {
+        return new Membership(epoch, ring, pendingChange, formerMembers, pendingDrops, missed);
+    }
+
+    /**
      * Records that the node has dropped the partitions that it lost at {@code dropEpoch}. Stale
      * reports are ignored.
      */
@@ -197,7 +278,8 @@ public record Membership(
         }
         TreeMap<NodeId, Epoch> remainingDrops = new TreeMap<>(pendingDrops);
         remainingDrops.remove(node);
-        return new Membership(epoch, ring, pendingChange, formerMembers, remainingDrops);
+        return new Membership(
+                epoch, ring, pendingChange, formerMembers, remainingDrops, missedChanges);
     }
 
     /**
@@ -208,7 +290,8 @@ public record Membership(
      */
     public Membership skipToEpoch(Epoch targetEpoch) {
         Epoch newEpoch = epoch.compareTo(targetEpoch) < 0 ? targetEpoch : epoch.next();
-        return new Membership(newEpoch, ring, pendingChange, formerMembers, pendingDrops);
+        return new Membership(
+                newEpoch, ring, pendingChange, formerMembers, pendingDrops, missedChanges);
     }
 
     private PendingRingChange requirePendingChange() {
@@ -220,7 +303,8 @@ public record Membership(
     }
 
     private Membership withPendingChange(PendingRingChange change) {
-        return new Membership(epoch.next(), ring, change, formerMembers, pendingDrops);
+        return new Membership(
+                epoch.next(), ring, change, formerMembers, pendingDrops, missedChanges);
     }
 
     /** Makes the target ring current, and removes the departing members. */
@@ -248,6 +332,11 @@ public record Membership(
         newFormerMembers.addAll(departedMembers);
         newPendingDrops.keySet().removeAll(newFormerMembers);
         return new Membership(
-                newEpoch, finalRing.withEpoch(newEpoch), null, newFormerMembers, newPendingDrops);
+                newEpoch,
+                finalRing.withEpoch(newEpoch),
+                null,
+                newFormerMembers,
+                newPendingDrops,
+                missedChanges.afterChange());
     }
 }

@@ -98,9 +98,11 @@ class QuorumResultsTest {
 
     @Test
     void theManualShowsTheSimulatorsRequestCosts() throws IOException {
-        Path rows = Path.of("../simulator/src/test/resources/request-costs.txt");
-        assertThat(Files.readString(Path.of("../docs/internals/costs.md")))
-                .containsSubsequence(Files.readAllLines(rows));
+        for (String name : List.of("request-costs.txt", "cluster-costs.txt")) {
+            Path rows = Path.of("../simulator/src/test/resources", name);
+            assertThat(Files.readString(Path.of("../docs/internals/costs.md")))
+                    .containsSubsequence(Files.readAllLines(rows));
+        }
     }
 
     @Test

@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
         },
         footer = "coterie leave n4 --wait",
         mixinStandardHelpOptions = true)
-public final class LeaveCommand extends RingChangeCommand {
+public final class LeaveCommand extends MemberChangeCommand {
 
     @Mixin private final MemberSelection members = new MemberSelection();
 

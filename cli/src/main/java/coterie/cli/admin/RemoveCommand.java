@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
         },
         footer = "coterie remove n4 n5 --wait",
         mixinStandardHelpOptions = true)
-public final class RemoveCommand extends RingChangeCommand {
+public final class RemoveCommand extends MemberChangeCommand {
 
     @Mixin private final MemberSelection members = new MemberSelection();
 

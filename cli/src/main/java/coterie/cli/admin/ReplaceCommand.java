@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = "coterie replace n4 --by n7 --wait",
         mixinStandardHelpOptions = true)
-public final class ReplaceCommand extends RingChangeCommand {
+public final class ReplaceCommand extends MemberChangeCommand {
 
     @Parameters(index = "0", paramLabel = "ID", description = "the id of the member to replace")
     private String id = "";

@@ -10,6 +10,7 @@ import coterie.cli.output.StandardOutput;
 import coterie.http.document.PlanDocument;
 import java.io.IOException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -59,6 +60,11 @@ public abstract class RingChangeCommand implements Subcommand {
 
     abstract ChangeRequest changeRequest(ApiClient api);
 
+    /** The members that the change is not to wait for. */
+    List<String> without() {
+        return List.of();
+    }
+
     @Override
     public final Integer call() throws IOException {
         ApiClient api = client.client();
@@ -80,6 +86,10 @@ public abstract class RingChangeCommand implements Subcommand {
         target.append("?dryRun=").append(dryRun);
         if (change.force()) {
             target.append("&force=true");
+        }
+        if (!without().isEmpty()) {
+            target.append("&without=")
+                    .append(KeyParameters.percentEncode(String.join(",", without())));
         }
         Map<String, String> headers = new LinkedHashMap<>();
         if (timeoutMs != null) {

@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
         description = "Changes the weight of members, their zone, or both.",
         footer = "coterie set n2 --weight 2 --dry-run",
         mixinStandardHelpOptions = true)
-public final class SetCommand extends RingChangeCommand {
+public final class SetCommand extends MemberChangeCommand {
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it

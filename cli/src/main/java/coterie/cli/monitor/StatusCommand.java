@@ -379,6 +379,13 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
             lines.add("");
             lines.add("dropping what they hold no longer: " + String.join(" ", cluster.dropping()));
         }
+        ClusterDocument.Behind behind = cluster.behind();
+        if (behind != null) {
+            lines.add("");
+            lines.add(
+                    "behind a ring change: %s; strict reads with N above %s can fail"
+                            .formatted(String.join(" ", behind.members()), behind.maxN()));
+        }
         return lines;
     }
 

@@ -64,7 +64,20 @@ public final class ProgressText {
         }
         return "; waits for "
                 + String.join(", ", blockers)
-                + ": restart it, or cancel the change with './coterie cancel'";
+                + ": restart it, or cancel the change with './coterie cancel'"
+                + describeWayAround(change.waitsFor());
+    }
+
+    private static String describeWayAround(List<ChangeDocument.Blocker> blockers) {
+        List<String> optional =
+                blockers.stream()
+                        .filter(ChangeDocument.Blocker::optional)
+                        .map(ChangeDocument.Blocker::member)
+                        .toList();
+        return optional.isEmpty()
+                ? ""
+                : "; no moved key is on %s, so './coterie continue --without %s' is possible"
+                        .formatted(String.join(" or ", optional), String.join(",", optional));
     }
 
     /** In the switch step, copying is complete and only the final handovers remain. */

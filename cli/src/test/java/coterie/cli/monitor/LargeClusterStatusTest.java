@@ -201,7 +201,7 @@ class LargeClusterStatusTest {
                                         null,
                                         null))
                         .toList();
-        return new ClusterDocument("test", 1, 256, null, rows, null, List.of(), List.of());
+        return new ClusterDocument("test", 1, 256, null, rows, null, List.of(), List.of(), null);
     }
 
     private SafetyAssessment assessment() {

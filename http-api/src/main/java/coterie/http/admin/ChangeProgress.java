@@ -5,6 +5,7 @@ import coterie.http.document.ClusterDocument;
 import coterie.http.edge.Json;
 import coterie.replication.api.Health;
 import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.MemberState;
 import coterie.ring.Membership;
@@ -54,14 +55,15 @@ public final class ChangeProgress {
 
     /** Merges in the leader's latest report. Progress never decreases within a step. */
     private synchronized @Nullable ActiveChange activeChange() {
-        Membership membership = cluster.metadata().membership();
+        ClusterMetadata metadata = cluster.metadata();
+        Membership membership = metadata.membership();
         PendingRingChange change = membership.pendingChange();
         if (change == null) {
             return null;
         }
         StepProgress step = latest;
         if (step == null || !step.epoch().equals(membership.epoch())) {
-            step = StepProgress.initial(membership, change);
+            step = StepProgress.initial(metadata, change);
         }
         TransferStatus reported = cluster.ringChangeProgress();
         if (reported != null && reported.epoch().equals(membership.epoch())) {
@@ -88,7 +90,8 @@ public final class ChangeProgress {
                                         member.value(),
                                         reason,
                                         seconds,
-                                        isReachable ? Json.enumLabel(health) : null));
+                                        isReachable ? Json.enumLabel(health) : null,
+                                        step.optionalMembers().contains(member)));
                     }
                 });
         return blockers;

@@ -18,6 +18,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
+import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
@@ -60,8 +61,15 @@ public record ClusterRoutes(
                         members(ring, membership, metadataLog),
                         progress.change(),
                         names(membership.pendingDrops().keySet()),
-                        progress.transfers());
+                        progress.transfers(),
+                        behind(membership.missedChanges()));
         exchange.sendJson(200, document);
+    }
+
+    private static ClusterDocument.@Nullable Behind behind(MissedChanges missed) {
+        return missed.uncompared().isEmpty()
+                ? null
+                : new ClusterDocument.Behind(names(missed.uncompared().keySet()), missed.maxN());
     }
 
     /** Lists all members, including those that are joining or leaving. */

@@ -28,13 +28,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the endpoints that change the ring: {@code /v1/cluster/members/{id}}, {@code …/cancel}
- * and {@code …/accept-loss}.
+ * Handles the endpoints that change the ring: {@code /v1/cluster/members/{id}}, {@code …/cancel},
+ * {@code …/continue} and {@code …/accept-loss}.
  *
  * <p>Only the metadata log decides whether a change is accepted, because this node's metadata may
  * be stale. The local view is used only to check which members are reachable.
@@ -67,8 +70,13 @@ public final class MemberRoutes {
         void build(ClusterMetadata after, Consumer<PlanDocument> onReady);
     }
 
-    /** The options common to all ring change requests. */
-    private record ChangeOptions(boolean force, boolean dryRun, long timeoutNanos) {
+    /**
+     * The options common to all ring change requests.
+     *
+     * @param without the members not to wait for
+     */
+    private record ChangeOptions(
+            boolean force, boolean dryRun, Set<NodeId> without, long timeoutNanos) {
 
         static ChangeOptions of(
                 HttpExchange exchange, RequestTarget target, Set<String> allowedParameters) {
@@ -76,7 +84,14 @@ public final class MemberRoutes {
             return new ChangeOptions(
                     flag(parameters, "force"),
                     flag(parameters, "dryRun"),
+                    members(parameters.get("without")),
                     HeaderValues.timeoutNanos(exchange.headers()));
+        }
+
+        private static Set<NodeId> members(byte @Nullable [] names) {
+            return names == null
+                    ? Set.of()
+                    : new TreeSet<>(parseMemberIds(new String(names, StandardCharsets.UTF_8)));
         }
 
         private static boolean flag(Map<String, byte[]> parameters, String name) {
@@ -137,7 +152,8 @@ public final class MemberRoutes {
     private void changeMembers(
             HttpExchange exchange, RequestTarget target, MemberChange memberChange) {
         List<NodeId> ids = parseMemberIds(target.path(), target.path().lastIndexOf('/'));
-        ChangeOptions options = ChangeOptions.of(exchange, target, Set.of("force", "dryRun"));
+        ChangeOptions options =
+                ChangeOptions.of(exchange, target, Set.of("force", "dryRun", "without"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
@@ -156,7 +172,7 @@ public final class MemberRoutes {
     /** Changes a member's weight or zone. An omitted attribute keeps its value. */
     public void patch(HttpExchange exchange, RequestTarget target) {
         List<NodeId> ids = parseMemberIds(target.path(), target.path().length());
-        ChangeOptions options = ChangeOptions.of(exchange, target, Set.of("dryRun"));
+        ChangeOptions options = ChangeOptions.of(exchange, target, Set.of("dryRun", "without"));
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
@@ -213,6 +229,42 @@ public final class MemberRoutes {
                             (after, onReady) ->
                                     onReady.accept(RingPlan.ofCancellation(before, after)));
                 });
+    }
+
+    /** Lets the change in progress continue without some members. */
+    public void continueWithout(HttpExchange exchange, RequestTarget target) {
+        ChangeOptions options = ChangeOptions.of(exchange, target, Set.of("dryRun", "without"));
+        if (options.without().isEmpty()) {
+            throw RequestRejectedException.badRequest("query parameter without is missing");
+        }
+        BodyReader.read(
+                exchange,
+                MAX_BODY_BYTES,
+                body -> {
+                    rejectBody(body, "continue");
+                    requireSupportForSkipping();
+                    ClusterMetadata before = cluster.metadata();
+                    PendingRingChange pending = before.membership().pendingChange();
+                    if (pending == null || pending.isCancelled()) {
+                        throw new RequestRejectedException(
+                                Problem.of(ProblemCode.CONFLICT, "no ring change is in progress"));
+                    }
+                    proposeOrDryRun(
+                            exchange,
+                            new Command.ContinueWithout(pending.change(), options.without()),
+                            options,
+                            before,
+                            planOf(exchange, _ -> pending.change(), before));
+                });
+    }
+
+    private void requireSupportForSkipping() {
+        if (!cluster.metadata().supports(ClusterVersion.V0_9)) {
+            throw new RequestRejectedException(
+                    Problem.notReady(
+                            "a change can continue without members only once the upgrade to 0.9"
+                                    + " is final"));
+        }
     }
 
     /** Gives up the lost data that the members report. */
@@ -322,10 +374,13 @@ public final class MemberRoutes {
 
     /** Parses the comma-separated member ids in the path. */
     private static List<NodeId> parseMemberIds(String path, int end) {
-        String names =
+        return parseMemberIds(
                 new String(
                         PercentEncoding.decodeTarget(path, PREFIX.length(), end, "the member"),
-                        StandardCharsets.UTF_8);
+                        StandardCharsets.UTF_8));
+    }
+
+    private static List<NodeId> parseMemberIds(String names) {
         return Stream.of(names.split(",", -1)).map(MemberRoutes::id).distinct().toList();
     }
 
@@ -347,18 +402,70 @@ public final class MemberRoutes {
             Function<ClusterMetadata, RingChange> change,
             ChangeOptions options) {
         ClusterMetadata before = cluster.metadata();
-        PlanBuilder planBuilder =
-                (after, onReady) ->
-                        status.storage(storage ->
-                                exchange.runOnEventLoop(() ->
-                                        onReady.accept(
-                                                RingPlan.of(
-                                                        change.apply(after),
-                                                        before,
-                                                        after,
-                                                        cluster.self(),
-                                                        storage))));
-        proposeOrDryRun(exchange, command, options, before, planBuilder);
+        PlanBuilder plan = planOf(exchange, change, before);
+        if (options.without().isEmpty()) {
+            proposeOrDryRun(exchange, command, options, before, plan);
+            return;
+        }
+        requireSupportForSkipping();
+        Function<ClusterMetadata, Command> skip =
+                begun -> new Command.ContinueWithout(change.apply(begun), options.without());
+        Consumer<ClusterMetadata> respond =
+                after -> plan.build(after, document -> exchange.sendJson(202, document));
+        Consumer<ClusterMetadata> onBegun =
+                begun ->
+                        proposer.propose(
+                                exchange,
+                                skip.apply(begun),
+                                options.timeoutNanos(),
+                                "the change has begun, but what it waits for",
+                                respond);
+        // Both commands are tried first, so that a member that is needed lets nothing begin.
+        tryLocally(
+                exchange,
+                () -> {
+                    CommandResult begun = before.apply(command);
+                    return begun.rejection() != null
+                            ? begun
+                            : begun.state().apply(skip.apply(begun.state()));
+                },
+                result -> {
+                    if (options.dryRun() || result.rejection() != null) {
+                        respondToDryRun(exchange, result, plan);
+                    } else {
+                        proposer.propose(
+                                exchange, command, options.timeoutNanos(), "the ring", onBegun);
+                    }
+                });
+    }
+
+    private PlanBuilder planOf(
+            HttpExchange exchange,
+            Function<ClusterMetadata, RingChange> change,
+            ClusterMetadata before) {
+        return (after, onReady) ->
+                status.storage(storage ->
+                        exchange.runOnEventLoop(() ->
+                                onReady.accept(
+                                        RingPlan.of(
+                                                change.apply(after),
+                                                before,
+                                                after,
+                                                cluster.self(),
+                                                storage))));
+    }
+
+    /** Assigning the partitions of a large ring takes too long for an event loop. */
+    private static void tryLocally(
+            HttpExchange exchange,
+            Callable<CommandResult> commands,
+            Consumer<CommandResult> listener) {
+        exchange.context()
+                .owner()
+                .executeBlocking(commands, false)
+                .onComplete(
+                        result -> exchange.runOnEventLoop(() -> listener.accept(result)),
+                        failure -> exchange.runOnEventLoop(() -> exchange.handleFailure(failure)));
     }
 
     private void proposeOrDryRun(
@@ -368,16 +475,10 @@ public final class MemberRoutes {
             ClusterMetadata before,
             PlanBuilder planBuilder) {
         if (options.dryRun()) {
-            // Assigning the partitions of a large ring takes too long for an event loop.
-            exchange.context()
-                    .owner()
-                    .executeBlocking(() -> before.apply(command), false)
-                    .onComplete(
-                            result ->
-                                    exchange.runOnEventLoop(
-                                            () -> respondToDryRun(exchange, result, planBuilder)),
-                            failure ->
-                                    exchange.runOnEventLoop(() -> exchange.handleFailure(failure)));
+            tryLocally(
+                    exchange,
+                    () -> before.apply(command),
+                    result -> respondToDryRun(exchange, result, planBuilder));
             return;
         }
         proposer.propose(

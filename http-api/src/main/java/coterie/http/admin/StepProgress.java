@@ -1,6 +1,8 @@
 package coterie.http.admin;
 
 import coterie.http.document.ChangeDocument;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.IncomingReplica;
@@ -10,8 +12,10 @@ import coterie.ring.PendingRingChange;
 import coterie.ring.PendingRingChange.Step;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param copiesTotal the replicas that the change creates, all in its first step
  * @param copiesLeft how many of them are not known to be finished
  * @param dependencies the members without which the step cannot finish
+ * @param optionalMembers those of them that an operator may tell it to continue without
  * @param baseline the first progress report, from which the rate is computed
  * @param latestReport the latest progress report, or null before the first
  */
@@ -31,6 +36,7 @@ record StepProgress(
         int copiesTotal,
         int copiesLeft,
         SortedMap<NodeId, Dependency> dependencies,
+        Set<NodeId> optionalMembers,
         @Nullable Baseline baseline,
         @Nullable TransferStatus latestReport) {
 
@@ -51,16 +57,29 @@ record StepProgress(
      * The progress of a step before the first report, computed by comparing the old and the new
      * ring.
      */
-    static StepProgress initial(Membership membership, PendingRingChange pendingChange) {
+    static StepProgress initial(ClusterMetadata metadata, PendingRingChange pendingChange) {
+        Membership membership = metadata.membership();
+        Set<NodeId> skipped = membership.missedChanges().skipped();
         List<IncomingReplica> incomingReplicas =
-                IncomingReplica.between(membership.ring(), pendingChange.targetRing());
+                IncomingReplica.between(membership.ring(), pendingChange.targetRing()).stream()
+                        .filter(replica -> !skipped.contains(replica.node()))
+                        .toList();
+        SortedMap<NodeId, Dependency> dependencies =
+                findDependencies(membership, pendingChange, incomingReplicas);
+        dependencies.keySet().removeAll(skipped);
+        Set<NodeId> optionalMembers = new TreeSet<>();
+        if (metadata.supports(ClusterVersion.V0_9)) {
+            optionalMembers.addAll(dependencies.keySet());
+            optionalMembers.removeAll(
+                    membership.membersNeededByChange(metadata.largestConfiguredN()));
+        }
         boolean isCopying = pendingChange.step() == Step.BEGIN && !pendingChange.isCancelled();
         return new StepProgress(
                 membership.epoch(),
                 incomingReplicas.size(),
                 isCopying ? incomingReplicas.size() : 0,
-                Collections.unmodifiableSortedMap(
-                        findDependencies(membership, pendingChange, incomingReplicas)),
+                Collections.unmodifiableSortedMap(dependencies),
+                optionalMembers,
                 null,
                 null);
     }
@@ -104,6 +123,7 @@ record StepProgress(
                 copiesTotal,
                 Math.min(copiesLeft, report.fetchesLeft()),
                 dependencies,
+                optionalMembers,
                 baseline == null ? new Baseline(report.fetchesLeft(), nanos) : baseline,
                 new TransferStatus(
                         epoch,

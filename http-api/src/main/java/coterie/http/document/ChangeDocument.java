@@ -49,12 +49,14 @@ public record ChangeDocument(
      * @param to what the member is needed for: copy, compare or hand-over
      * @param silentSeconds how long the member has been unreachable
      * @param health disk-hung or disk-failed, or null if the member is unreachable
+     * @param optional whether an operator may let the change continue without it
      */
     public record Blocker(
             String member,
             String to,
             long silentSeconds,
-            @JsonInclude(Include.NON_NULL) @Nullable String health) {}
+            @JsonInclude(Include.NON_NULL) @Nullable String health,
+            @JsonInclude(Include.NON_DEFAULT) boolean optional) {}
 
     public static ChangeDocument of(RingChange change) {
         return switch (change) {

@@ -1,5 +1,7 @@
 package coterie.http.document;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -11,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * {@code /v1/cluster}: the members as one node sees them, and the ring change in progress.
  *
  * @param dropping the members that still have to delete partitions that they no longer replicate
+ * @param behind null unless a member has yet to catch up with a change that continued without it
  */
 public record ClusterDocument(
         String cluster,
@@ -20,7 +23,13 @@ public record ClusterDocument(
         List<Member> members,
         ChangeDocument.@Nullable InProgress change,
         List<String> dropping,
-        List<Transfer> transfers) {
+        List<Transfer> transfers,
+        @JsonInclude(Include.NON_NULL) @Nullable Behind behind) {
+
+    /**
+     * @param maxN strict reads with a larger N can fail, and no bucket's n can exceed it
+     */
+    public record Behind(List<String> members, int maxN) {}
 
     /**
      * A member as the responding node sees it.

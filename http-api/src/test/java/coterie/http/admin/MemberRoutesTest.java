@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
@@ -85,6 +86,61 @@ class MemberRoutesTest {
         post("/v1/cluster/cancel");
         assertProblem(post("/v1/cluster/cancel?dryRun=true"), 409, "conflict", "no ring change");
         assertProblem(post("/v1/cluster/members/n9/leave?dryRun=true"), 404, "not-found", "n9");
+    }
+
+    /** Returns the removal of a member whose keys the unreachable n3 does not store. */
+    private static String removalUnrelatedToN3(ApiServer large) {
+        for (int i = 4; ; i++) {
+            String path = "/v1/cluster/members/n" + i + "/remove?force=true";
+            if (large.request("POST", path + "&without=n3&dryRun=true").status() != 409) {
+                return path;
+            }
+        }
+    }
+
+    @Test
+    void changeBeginsWithoutAMemberThatStoresNoMovedKey() {
+        try (ApiServer large = new ApiServer(8)) {
+            large.store.commit(new Command.Upgrade(ClusterVersion.LATEST, Epoch.FIRST));
+            String removal = removalUnrelatedToN3(large);
+
+            assertThat(large.request("POST", removal + "&without=n3").status()).isEqualTo(202);
+
+            JsonNode cluster = large.request("GET", "/v1/cluster").json();
+            assertThat(cluster.at("/change/waitsFor")).isEmpty();
+            assertThat(cluster.get("behind")).hasToString("{\"members\":[\"n3\"],\"maxN\":3}");
+        }
+    }
+
+    @Test
+    void waitingChangeNamesTheMembersThatItCanContinueWithout() {
+        try (ApiServer large = new ApiServer(8)) {
+            large.store.commit(new Command.Upgrade(ClusterVersion.LATEST, Epoch.FIRST));
+            String resume = "/v1/cluster/continue?without=n3";
+            assertProblem(large.request("POST", resume), 409, "conflict", "no ring change");
+            large.request("POST", removalUnrelatedToN3(large));
+            JsonNode cluster = large.request("GET", "/v1/cluster").json();
+            assertThat(cluster.at("/change/waitsFor/0/optional").asBoolean()).isTrue();
+            assertThat(cluster.has("behind")).isFalse();
+
+            assertThat(large.request("POST", resume).status()).isEqualTo(202);
+
+            assertThat(large.request("GET", "/v1/cluster").json().at("/change/waitsFor")).isEmpty();
+        }
+    }
+
+    @Test
+    void nothingBeginsWithoutAMemberThatIsNeeded() {
+        api.store.commit(new Command.Upgrade(ClusterVersion.LATEST, Epoch.FIRST));
+
+        assertProblem(post(N2_PATH + "/leave?without=n3"), 409, "conflict", "without n3");
+        assertProblem(post(N2_PATH + "/leave?without=n99"), 404, "not-found", "n99");
+        assertProblem(post("/v1/cluster/continue"), 400, "bad-request", "without");
+        assertThat(epoch()).isEqualTo(1);
+
+        post(N2_PATH + "/leave");
+        assertThat(cluster().at("/change/waitsFor/0").has("optional")).isFalse();
+        assertProblem(post("/v1/cluster/continue?without=n3"), 409, "conflict", "without n3");
     }
 
     @Test

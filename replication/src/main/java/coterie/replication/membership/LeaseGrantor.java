@@ -171,6 +171,7 @@ final class LeaseGrantor {
         Epoch epoch = membership.epoch();
         SortedMap<NodeId, Integer> unreported =
                 new TreeMap<>(pendingReplicas.countsFor(membership));
+        unreported.keySet().removeAll(membership.missedChanges().skipped());
         TransferStatus sum = TransferStatus.idle(epoch);
         for (Map.Entry<NodeId, TransferStatus> entry : transfers.entrySet()) {
             if (entry.getValue().epoch().equals(epoch)) {

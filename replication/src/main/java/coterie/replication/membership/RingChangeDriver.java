@@ -53,9 +53,11 @@ final class RingChangeDriver {
     private boolean hasFetched(Membership membership, SortedMap<NodeId, TransferStatus> transfers) {
         for (NodeId member : pendingReplicas.countsFor(membership).keySet()) {
             TransferStatus status = transfers.get(member);
-            if (status == null
-                    || !status.epoch().equals(membership.epoch())
-                    || status.fetchesLeft() > 0) {
+            boolean isDone =
+                    status != null
+                            && status.epoch().equals(membership.epoch())
+                            && status.fetchesLeft() == 0;
+            if (!isDone && !membership.missedChanges().skipped().contains(member)) {
                 return false;
             }
         }

@@ -32,9 +32,11 @@ final class StrongReplicaReadiness {
         Ring currentRing = metadata.membership().ring();
         Predicate<NodeId> hasRegisteredDisk =
                 member -> metadata.strong().disks().containsKey(member);
+        // A skipped member is a primary only of partitions that keep their primaries.
         Predicate<NodeId> hasFetched =
-                hasRegisteredDisk.and(
-                        member -> isDone(transfers.get(member), metadata.membership().epoch()));
+                hasRegisteredDisk
+                        .and(member -> isDone(transfers.get(member), metadata.membership().epoch()))
+                        .or(metadata.membership().missedChanges().skipped()::contains);
         return currentRing.partitioner().all().stream()
                 .allMatch(partition ->
                         !isMajority(

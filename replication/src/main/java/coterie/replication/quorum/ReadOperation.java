@@ -49,6 +49,9 @@ public final class ReadOperation extends Operation<ReadOutcome>
     /** The quorums that an overlapping read would expect if it were known to replace nothing. */
     private final List<ReplicaSet> exportSets;
 
+    /** The members that have missed a ring change, if the read's N reaches their records. */
+    private final List<NodeId> membersBehind;
+
     private int hedges;
     private boolean hasWaitedForContext;
     private WaitScope waitScope = WaitScope.EXPECTED_QUORUMS;
@@ -79,6 +82,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
         this.round = Round.of(List.of(list), quorum);
         this.exportSets =
                 request.overlapsWrites() ? exportSets(shard, request, quorum, list) : List.of();
+        this.membersBehind =
+                shard.placement().membersBehind(request.key(), quorum.maxReplicaCount());
         this.purpose = purpose;
         this.replies = new ReadReplies(purpose == ReadPurpose.REPLACE_MARKERS);
         this.policy =
@@ -103,6 +108,14 @@ public final class ReadOperation extends Operation<ReadOutcome>
     }
 
     public void start() {
+        if (!membersBehind.isEmpty() && !quorum.isSloppy() && purpose.needsQuorum()) {
+            finish(
+                    new Failure.NotReady(
+                            ("a ring change has continued without %s. Until those members have"
+                                            + " caught up, this read could miss a write with N = %s")
+                                    .formatted(membersBehind, quorum.maxReplicaCount())));
+            return;
+        }
         advance();
         if (hasEnded()) {
             return;
@@ -223,12 +236,16 @@ public final class ReadOperation extends Operation<ReadOutcome>
 
     private boolean hasOverlappedW() {
         return request.overlapsWrites()
+                && membersBehind.isEmpty()
                 && exportSets.stream().allMatch(set -> set.isCoveredBy(round::stateOf));
     }
 
     private void writeBackAndRespond() {
         boolean isComplete =
-                round.progress() == QuorumProgress.MET && round.uncoveredSets().isEmpty();
+                round.progress() == QuorumProgress.MET
+                        && round.uncoveredSets().isEmpty()
+                        && (membersBehind.isEmpty()
+                                || (quorum.isSloppy() && quorum.extras().isEmpty()));
         boolean lacksOnlyOverlap =
                 !isComplete && round.progress() == QuorumProgress.MET && round.hasEnoughPrimaries();
         ReadOutcome.Read result =

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Queries all replicas, because an ordinary key that was written with a lower N is only on the
@@ -23,14 +24,15 @@ import java.util.TreeMap;
  * @param replicas the primaries for the largest of the request's, the bucket's and any earlier N
  * @param required the quorum without which the listing fails
  * @param requiresVerified whether only verified replicas count towards that quorum
- * @param expected the quorums without which the listing is partial
+ * @param expected computes the quorums without which the listing is partial, which is needed only
+ *     after a failure
  * @param writtenCount how many of the replicas receive new writes
  */
 record AllReplicasPlan(
         List<NodeId> replicas,
         ReplicaSet required,
         boolean requiresVerified,
-        List<ReplicaSet> expected,
+        Supplier<List<ReplicaSet>> expected,
         int writtenCount)
         implements ListingPlan {
 
@@ -39,10 +41,24 @@ record AllReplicasPlan(
         BucketProperties bucket = rules.bucket();
         int n = Math.min(Objects.requireNonNullElse(request.n(), bucket.n()), list.size());
         int largestN = bucket.earlierN().with(bucket.n()).with(n).values().getLast();
+        return new AllReplicasPlan(
+                list.all().subList(0, Math.min(largestN, list.size())),
+                ReplicaSet.of(list, required),
+                request.r() != null || request.needsOverlap(),
+                () -> expectedSets(request, rules, required.kind(), list, n),
+                rules.changesEnd() ? largestN : Math.max(n, bucket.n()));
+    }
+
+    private static List<ReplicaSet> expectedSets(
+            ListRequest request,
+            QuorumRules rules,
+            Quorum.Kind requiredKind,
+            PreferenceList list,
+            int n) {
+        BucketProperties bucket = rules.bucket();
         ReplicaCount r = Objects.requireNonNullElse(request.r(), bucket.r());
         // A strict read also needs a majority of each earlier n, but only to be monotonic.
-        Quorum.Kind kind =
-                bucket.kind() == Quorum.Kind.SLOPPY ? Quorum.Kind.SLOPPY : required.kind();
+        Quorum.Kind kind = bucket.kind() == Quorum.Kind.SLOPPY ? Quorum.Kind.SLOPPY : requiredKind;
         QuorumSpec read = new QuorumSpec(n, r.cappedAt(n), kind);
         boolean isForDelete = request.purpose() == ListRequest.Purpose.DELETE;
         QuorumSpec joint =
@@ -51,18 +67,11 @@ record AllReplicasPlan(
                         : rules.forOverlappingRead(read, request.r() != null);
         // Clients fail a partial prefix delete, and would for as long as the upgrade is held.
         boolean ignoresEarlierN = isForDelete && !rules.changesEnd();
-        List<ReplicaSet> expected =
-                joint.extras().stream()
-                        .filter(extra -> !ignoresEarlierN || extra.n() == n)
-                        .map(extra -> ReplicaSet.of(list, extra))
-                        .distinct()
-                        .toList();
-        return new AllReplicasPlan(
-                list.all().subList(0, Math.min(largestN, list.size())),
-                ReplicaSet.of(list, required),
-                request.r() != null || request.needsOverlap(),
-                expected,
-                rules.changesEnd() ? largestN : Math.max(n, bucket.n()));
+        return joint.extras().stream()
+                .filter(extra -> !ignoresEarlierN || extra.n() == n)
+                .map(extra -> ReplicaSet.of(list, extra))
+                .distinct()
+                .toList();
     }
 
     @Override
@@ -85,7 +94,7 @@ record AllReplicasPlan(
         Map<NodeId, ReplicaState> states = new TreeMap<>();
         responses.forEach((node, isVerified) ->
                 states.put(node, isVerified ? ReplicaState.OK : ReplicaState.UNVERIFIED));
-        boolean isComplete = expected.stream().allMatch(set -> set.isCoveredBy(states::get));
+        boolean isComplete = expected.get().stream().allMatch(set -> set.isCoveredBy(states::get));
         return new Coverage(
                 replicas.stream().filter(node -> !responses.containsKey(node)).toList(),
                 !isComplete);

@@ -6,8 +6,9 @@ import coterie.replication.shard.CallFailure;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.PeerMonitor;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.ListPartitions;
+import coterie.replication.transport.message.PartitionPage;
 import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RegisterReply.Listed;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -17,12 +18,14 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One replica's remaining keys of a partition, with one page buffered. If the replica fails or
  * stalls, the stream continues on a spare one, or else ends early.
+ *
+ * <p>A stream that has no more buffered keys is <em>paused</em> at the end of its page. It fetches
+ * the next page only if the merge gets there.
  */
 final class KeyStream {
 
@@ -34,12 +37,16 @@ final class KeyStream {
     private final ListOperation<?> listing;
     private final ShardContext shard;
     private final ListRequest request;
-    private final Deque<Listed.Entry> page = new ArrayDeque<>();
+    private final Deque<Listed.Entry> page = new ArrayDeque<>(0);
     private @Nullable NodeId replica;
     private byte @Nullable [] resumeAfter;
     private int limit;
+    private int sharedLimit;
+    private int lastSharedLimit;
+    private int replyNumber;
     private int expansionLimit = MIN_PAGE_KEYS;
     private boolean withRuns = true;
+    private boolean isAwaitingPage = true;
     private boolean isExhausted;
     private boolean isVerified;
     private boolean hasReplacedLaggingReplica;
@@ -59,7 +66,7 @@ final class KeyStream {
         this.shard = shard;
         this.request = request;
         this.group = group;
-        this.limit = listing.pageLimit();
+        this.limit = listing.pageLimit(1);
     }
 
     @Nullable NodeId replica() {
@@ -71,7 +78,50 @@ final class KeyStream {
     }
 
     boolean isAwaitingPage() {
-        return page.isEmpty() && !isExhausted;
+        return isAwaitingPage;
+    }
+
+    boolean isPaused() {
+        return page.isEmpty() && !isExhausted && !isAwaitingPage;
+    }
+
+    boolean isExhausted() {
+        return isExhausted;
+    }
+
+    /** The next key, or the key after which the stream is paused. */
+    byte[] position() {
+        return hasKeys() ? head().key() : Objects.requireNonNull(resumeAfter);
+    }
+
+    /** For the same key, the highest ballot comes first, and a paused stream last. */
+    static int compare(KeyStream first, KeyStream second) {
+        int order = Arrays.compareUnsigned(first.position(), second.position());
+        if (order != 0) {
+            return order;
+        }
+        return first.hasKeys() && second.hasKeys()
+                ? second.head().ballot().compareTo(first.head().ballot())
+                : Boolean.compare(second.hasKeys(), first.hasKeys());
+    }
+
+    /** Identifies the reply that had the current page. */
+    int replyNumber() {
+        return replyNumber;
+    }
+
+    boolean withRuns() {
+        return withRuns;
+    }
+
+    /** How many keys to request, if the request is for this partition alone. */
+    int limit() {
+        return withRuns ? limit : expansionLimit;
+    }
+
+    /** How many keys to request at least, if the request is for several partitions. */
+    int sharedLimit() {
+        return sharedLimit;
     }
 
     boolean hasKeys() {
@@ -101,7 +151,7 @@ final class KeyStream {
     }
 
     /**
-     * Removes the head, and fetches the next page if necessary.
+     * Removes the head.
      *
      * @param wasDeleted whether another replica has a newer delete, so this one may have missed
      *     many
@@ -112,10 +162,20 @@ final class KeyStream {
             hasReplacedLaggingReplica = true;
             group.spares.add(leaveReplica());
             startAfter(key);
-        } else if (isAwaitingPage()) {
-            withRuns = true;
-            startAfter(resumeAfter);
         }
+    }
+
+    /**
+     * Fetches the next page. Buffered keys are fetched again.
+     *
+     * @param mergedKey the merge has passed all keys up to this one
+     * @param missingKeys how many more keys the listing needs
+     */
+    void resume(byte[] mergedKey, int missingKeys) {
+        withRuns = true;
+        // Doubling bounds the number of requests if most keys turn out to be deleted or expired.
+        sharedLimit = Math.max(missingKeys, Math.min(2 * lastSharedLimit, ListRequest.MAX_LIMIT));
+        startAfter(hasKeys() ? mergedKey : resumeAfter);
     }
 
     /** Fetches the keys of the current run separately, starting at this key. */
@@ -128,6 +188,7 @@ final class KeyStream {
     void startAfter(byte @Nullable [] key) {
         page.clear();
         resumeAfter = key;
+        isAwaitingPage = true;
         isExhausted = false;
         wasRejected = false;
         hasBypassed = false;
@@ -146,36 +207,29 @@ final class KeyStream {
         fetchCount++;
         group.recordState(node, ReplicaState.TIMEOUT);
         listing.requestPage(
-                node,
-                id ->
-                        new PeerRequest.ListKeys(
-                                id,
-                                shard.epoch(),
-                                group.partition,
-                                request.bucket(),
-                                request.prefix(),
-                                resumeAfter,
-                                withRuns ? limit : expansionLimit),
-                withRuns,
-                ifStillAwaited(this::onPage),
-                ifStillAwaited(failure -> onFailure(node, failure)));
+                new PageRequests.Fetch(
+                        this,
+                        fetchCount,
+                        node,
+                        new ListPartitions.Start(group.partition, resumeAfter)));
     }
 
-    private <T> Consumer<T> ifStillAwaited(Consumer<T> listener) {
-        int fetchNumber = fetchCount;
-        return result -> {
-            if (isAwaited(fetchNumber)) {
-                listener.accept(result);
-            }
-        };
-    }
-
-    private boolean isAwaited(int fetchNumber) {
+    boolean isAwaited(int fetchNumber) {
         return fetchNumber == fetchCount && listing.awaits(this);
     }
 
-    private void onPage(ListingSource.Page next) {
+    void onShared(int requestedKeys) {
+        lastSharedLimit = requestedKeys;
+    }
+
+    /**
+     * @param mayPause whether the reply had enough keys of other partitions. If not, the stream
+     *     does not wait for the merge after an empty page, so that replicas skip deleted keys in
+     *     parallel
+     */
+    void onPage(PartitionPage next, int number, boolean mayPause) {
         page.addAll(next.entries());
+        replyNumber = number;
         isVerified = next.isVerified();
         resumeAfter = next.resumeAfter();
         isExhausted = resumeAfter == null;
@@ -184,24 +238,30 @@ final class KeyStream {
         // A collection puts a long run of consecutive keys into one stream.
         boolean shouldGrowPage = hasOnlyDeletedKeys || Key.hasCollections(request.bucket());
         int maxLimit = hasOnlyDeletedKeys ? ListRequest.MAX_LIMIT : request.limit() + 1;
-        limit = shouldGrowPage ? Math.min(2 * limit, maxLimit) : listing.pageLimit();
-        if (isAwaitingPage()) {
+        limit = shouldGrowPage ? Math.min(2 * limit, maxLimit) : listing.pageLimit(1);
+        if (page.isEmpty() && !isExhausted && !mayPause) {
             startAfter(resumeAfter);
         } else {
+            isAwaitingPage = false;
             listing.onWaitEnded(this);
         }
     }
 
-    private void onFailure(NodeId node, CallFailure failure) {
+    void onFailure(NodeId node, CallFailure failure) {
         PeerReply.Refused rejection = failure.rejection();
         if (rejection != null && shard.fetchRingIfNewer(node, rejection)) {
             return;
         }
-        group.recordState(node, failure.state());
+        group.recordFailure(node, failure.state());
         // The spares come first, because a replica with a failed disk rejects for ever.
-        Consumer<Boolean> switchReplica = ifStillAwaited(this::switchReplica);
-        if (rejection != null
-                && listing.tryRetryLater(rejection, () -> switchReplica.accept(true))) {
+        int fetchNumber = fetchCount;
+        Runnable retry =
+                () -> {
+                    if (isAwaited(fetchNumber)) {
+                        switchReplica(true);
+                    }
+                };
+        if (rejection != null && listing.tryRetryLater(rejection, retry)) {
             wasRejected = true;
         } else {
             switchReplica(false);
@@ -265,6 +325,7 @@ final class KeyStream {
     }
 
     private void end() {
+        isAwaitingPage = false;
         isExhausted = true;
         listing.onWaitEnded(this);
     }

@@ -2,7 +2,6 @@ package coterie.replication.scan;
 
 import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
@@ -21,13 +20,14 @@ import coterie.ring.Partitioner;
 import coterie.ring.PreferenceList;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.SequencedSet;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists a bucket's keys in byte order by merging sorted {@link KeyStream}s, which fetch bounded
- * pages as the merge consumes them.
+ * pages as the merge consumes them. {@link PageRequests} asks each shard for the pages of all its
+ * partitions at once.
  *
  * <p>A partition has one stream for each replica that the request requires. A key on any of them is
  * listed, so a listing misses nothing that a read of as many replicas would find. If keys have
@@ -60,19 +61,14 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
     /** The limit on the keys that are merged beyond a page, in case disputed keys are deleted. */
     static final int MAX_LOOKAHEAD_KEYS = 256;
 
-    private static final Comparator<Listed.Entry> ORDER =
-            Comparator.comparing(Listed.Entry::key, Arrays::compareUnsigned)
-                    .thenComparing(Listed.Entry::ballot, Comparator.reverseOrder());
-
     private final ListRequest request;
     private final ListingSource<R> source;
     private final List<PartitionId> partitions;
-    private final int pageLimit;
+    private final PageRequests<R> pageRequests;
     private final Function<PreferenceList, ListingPlan> planner;
     private final SortedSet<byte[]> listedKeys = new TreeSet<>(Arrays::compareUnsigned);
     private final List<DisputedKey> disputedKeys = new ArrayList<>();
-    private final PriorityQueue<KeyStream> mergeQueue =
-            new PriorityQueue<>(Comparator.comparing(KeyStream::head, ORDER));
+    private final PriorityQueue<KeyStream> mergeQueue = new PriorityQueue<>(KeyStream::compare);
     private final Map<PartitionId, List<KeyStream>> streams = new HashMap<>();
     private final SequencedSet<KeyStream> awaitedStreams = new LinkedHashSet<>();
     private byte @Nullable [] lastMergedKey;
@@ -111,8 +107,7 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
                 Key.isWithinOneCollection(request.bucket(), request.prefix())
                         ? List.of(partitioner.of(Key.of(request.bucket(), request.prefix())))
                         : partitioner.all();
-        int keysPerPartition = 2 * request.limit() / partitions.size();
-        this.pageLimit = Math.min(request.limit() + 1, KeyStream.MIN_PAGE_KEYS + keysPerPartition);
+        this.pageRequests = new PageRequests<>(this, shard, request, source);
     }
 
     public void start() {
@@ -159,28 +154,30 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
             awaitedStreams.addAll(opened);
         }
         List.copyOf(awaitedStreams).forEach(stream -> stream.startAfter(lastMergedKey));
+        pageRequests.flush();
     }
 
-    int pageLimit() {
-        return pageLimit;
+    /** How many keys to request from this many partitions: twice their share, if not all. */
+    int pageLimit(int partitionCount) {
+        int share = request.limit() * partitionCount;
+        return Math.min(
+                request.limit() + 1, KeyStream.MIN_PAGE_KEYS + 2 * share / partitions.size());
     }
 
-    void requestPage(
+    void requestPage(PageRequests.Fetch fetch) {
+        pageRequests.add(fetch);
+    }
+
+    <P extends PeerReply> void send(
             NodeId replica,
-            LongFunction<PeerRequest.ListKeys> keys,
-            boolean withRuns,
-            Consumer<ListingSource.Page> onPage,
+            LongFunction<? extends PeerRequest<P>> message,
+            Consumer<P> onReply,
             Consumer<CallFailure> onFailure) {
-        Consumer<R> onReply =
-                reply -> {
-                    ListingSource.Page page = source.toPage(reply);
-                    if (page == null) {
-                        onFailure.accept(new CallFailure(ReplicaState.UNVERIFIED, null));
-                    } else {
-                        onPage.accept(page);
-                    }
-                };
-        call(replica, id -> source.pageRequest(keys.apply(id), withRuns), onReply, onFailure);
+        call(replica, message, onReply, onFailure);
+    }
+
+    void runLater(Runnable task) {
+        schedule(0, task);
     }
 
     boolean tryRetryLater(PeerReply.Refused rejection, Runnable retry) {
@@ -201,11 +198,11 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
 
     void onWaitEnded(KeyStream stream) {
         awaitedStreams.remove(stream);
-        if (stream.hasKeys()) {
+        if (stream.hasKeys() || stream.isPaused()) {
             mergeQueue.add(stream);
         }
         StreamGroup group = stream.group;
-        if (group.streams.stream().noneMatch(KeyStream::isAwaitingPage)) {
+        if (!group.isAwaitingPages() && !group.isHealthy()) {
             Map<NodeId, Boolean> responses = group.responses();
             coverage = coverage.and(group.plan.coverageOf(responses));
             // Before version 0.7, a replica also reports a loss for buckets that have more copies.
@@ -238,6 +235,10 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
                 }
                 return;
             }
+            if (smallest.isPaused()) {
+                resumeStreams(smallest.position());
+                return;
+            }
             Listed.Entry entry = smallest.head();
             boolean isListed = entry.isPresent() && !Arrays.equals(entry.key(), lastMergedKey);
             if (isListed && expandRunThatMayContain(entry.key(), smallest.group.partition)) {
@@ -261,10 +262,34 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
                             && (listedKeys.isEmpty()
                                     || !Arrays.equals(entry.key(), listedKeys.getLast()));
             smallest.advance(hasMissedDelete);
-            if (smallest.hasKeys()) {
+            if (smallest.hasKeys() || smallest.isPaused()) {
                 mergeQueue.add(smallest);
             }
         }
+    }
+
+    /**
+     * Continues the streams that are paused at this key. The other streams of the same replies
+     * continue too, or each would soon need a request of its own.
+     */
+    private void resumeStreams(byte[] key) {
+        List<KeyStream> resumed = new ArrayList<>();
+        Set<Integer> replies = new HashSet<>();
+        while (!mergeQueue.isEmpty() && Arrays.equals(mergeQueue.element().position(), key)) {
+            resumed.add(mergeQueue.remove());
+            replies.add(resumed.getLast().replyNumber());
+        }
+        List<KeyStream> others =
+                mergeQueue.stream()
+                        .filter(stream ->
+                                !stream.isExhausted() && replies.contains(stream.replyNumber()))
+                        .toList();
+        mergeQueue.removeAll(new HashSet<>(others));
+        resumed.addAll(others);
+        awaitedStreams.addAll(resumed);
+        int missingKeys = request.limit() + lookaheadKeys + 1 - listedKeys.size();
+        resumed.forEach(stream -> stream.resume(key, missingKeys));
+        pageRequests.flush();
     }
 
     private void finishPage() {

@@ -2,14 +2,12 @@ package coterie.replication.scan;
 
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.strong.register.Ballot;
+import coterie.replication.transport.message.PartitionPage;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
-import coterie.replication.transport.message.RegisterReply.Listed;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The key space of ordinary keys, for listings.
@@ -32,16 +30,16 @@ record OrdinaryKeyListingSource(
     }
 
     @Override
-    public @Nullable Page toPage(PeerReply.Keys reply) {
-        if (requiresVerifiedReplicas && !reply.complete()) {
-            return null;
-        }
-        List<Listed.Entry> entries =
-                reply.keys().stream().map(key -> new Listed.Entry(key, Ballot.NONE, true)).toList();
-        return new Page(entries, reply.resumeAfter(), reply.complete());
+    public PartitionPage toPage(PeerReply.Keys reply) {
+        return PartitionPage.ofOrdinaryKeys(reply.keys(), reply.resumeAfter(), reply.complete());
     }
 
-    /** A listing requests many partitions at once, so it may have caused the overload itself. */
+    @Override
+    public boolean isStrong() {
+        return false;
+    }
+
+    /** The replica's queue of scans may soon have room again. */
     @Override
     public boolean isRetryable(PeerReply.Reason rejection) {
         return rejection == PeerReply.Reason.OVERLOADED;

@@ -42,7 +42,8 @@ public record ScanCoordinator(ShardContext shard, Replica replica) {
                                             : AllReplicasPlan.of(request, rules, quorum, list),
                             shard.requestLimiter()
                                     .releaseOnCompletion(
-                                            new RegionCoverage(shard).ofListing(listener)))
+                                            new ClusterCoverage(shard, request.n())
+                                                    .ofListing(listener)))
                     .start();
         }
     }
@@ -66,7 +67,8 @@ public record ScanCoordinator(ShardContext shard, Replica replica) {
                             source,
                             shard.requestLimiter()
                                     .releaseOnCompletion(
-                                            new RegionCoverage(shard).ofRange(listener)))
+                                            new ClusterCoverage(shard, request.n())
+                                                    .ofRange(listener)))
                     .start();
         }
     }

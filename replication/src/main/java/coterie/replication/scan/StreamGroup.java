@@ -27,6 +27,7 @@ final class StreamGroup {
     final Deque<NodeId> spares;
 
     private final Round round;
+    private boolean hasHadFailure;
 
     StreamGroup(PartitionId partition, ListingPlan plan, List<NodeId> rankedReplicas, Round round) {
         this.partition = partition;
@@ -37,6 +38,30 @@ final class StreamGroup {
 
     void recordState(NodeId node, ReplicaState state) {
         round.setState(Target.primary(node), state);
+    }
+
+    void recordFailure(NodeId node, ReplicaState state) {
+        hasHadFailure = true;
+        recordState(node, state);
+    }
+
+    boolean isAwaitingPages() {
+        for (KeyStream stream : streams) {
+            if (stream.isAwaitingPage()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether every stream has a verified replica and none has failed, which meets any plan. */
+    boolean isHealthy() {
+        for (KeyStream stream : streams) {
+            if (stream.replica() == null || !stream.isVerified()) {
+                return false;
+            }
+        }
+        return !hasHadFailure;
     }
 
     /** The other replicas cannot make up for a lost range. */

@@ -6,6 +6,7 @@ import coterie.replication.api.KeyWrite;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.ShardMap;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -44,6 +45,7 @@ public final class PeerMonitor {
 
     private static final class PeerState {
         private final LatencyEstimate latency = new LatencyEstimate();
+        private ShardMap shards = new ShardMap(1);
         private boolean isDisconnected;
         private boolean hasReplied;
         private long lastReplyNanos;
@@ -197,6 +199,15 @@ public final class PeerMonitor {
      */
     public void markStale(NodeId peer) {
         stateOf(peer).staleSinceNanos = now();
+    }
+
+    /** The peer's shards as it last reported them, or one shard. */
+    public ShardMap shardsOf(NodeId peer) {
+        return stateOf(peer).shards;
+    }
+
+    public void recordShards(NodeId peer, ShardMap shards) {
+        stateOf(peer).shards = shards;
     }
 
     /** Records how long the fastest other replica took to acknowledge a write. */

@@ -4,6 +4,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.ring.Key;
 import coterie.ring.Member;
+import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PendingRingChange;
@@ -73,6 +74,12 @@ public final class ReplicaPlacement {
             case LOCAL -> !rings.readRing().hasSeveralRegions();
             case STRICT, SESSION -> true;
         };
+    }
+
+    /** See {@link MissedChanges#membersAffecting}. */
+    public List<NodeId> membersBehind(Key key, int n) {
+        MissedChanges missed = rings.metadata().membership().missedChanges();
+        return n <= missed.maxN() ? List.of() : missed.membersAffecting(rings.partitionOf(key), n);
     }
 
     /** False in a cluster whose replicas are all in one region. */

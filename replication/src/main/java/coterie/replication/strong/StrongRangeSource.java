@@ -25,6 +25,7 @@ import coterie.storage.RegisterRow;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +34,12 @@ import org.jspecify.annotations.Nullable;
  * row's ballot as its version stamp only if it voted in that ballot. Equal stamps from a quorum
  * therefore prove that Paxos chose the state.
  */
-record StrongRangeSource(ShardContext shard, StrongListingSource listing) implements RangeSource {
+record StrongRangeSource(
+        ShardContext shard,
+        StrongListingSource listing,
+        MaintenanceListener maintenance,
+        BiConsumer<StrongRequest, Consumer<StrongOutcome>> reader)
+        implements RangeSource {
 
     @Override
     public boolean isStrong() {
@@ -89,10 +95,8 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
                         onEntry.accept(new RangeOutcome.Entry(key, null, valueOf(outcome)));
                     }
                 };
-        listing.reader()
-                .accept(
-                        new StrongRequest(key, StrongRequest.Read.READ, null, timeoutNanos),
-                        listener);
+        reader.accept(
+                new StrongRequest(key, StrongRequest.Read.READ, null, timeoutNanos), listener);
     }
 
     private static StrongOutcome.@Nullable Found valueOf(StrongOutcome outcome) {
@@ -123,7 +127,7 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
         StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
         PartitionState partition = acceptors.partitionState(scanResult.partitionRow());
         if (partition == null) {
-            listing.maintenance().checkPartitionRow(request.fetch().keys().partition());
+            maintenance.checkPartitionRow(request.fetch().keys().partition());
         }
         // An incoming replica may be incomplete, because a majority of the current ring's replicas
         // lists every key.
@@ -151,7 +155,7 @@ record StrongRangeSource(ShardContext shard, StrongListingSource listing) implem
         if (!stateReply.voted() && acceptor.partition().isComplete()) {
             // Otherwise the registers copied during a join would need
             // a single-key read in every range read.
-            listing.maintenance().scheduleRepair(key);
+            maintenance.scheduleRepair(key);
         }
         if (!stateReply.voted() || stateReply.state().intent() != null) {
             return RangeRow.requiringSingleKeyRead(key);

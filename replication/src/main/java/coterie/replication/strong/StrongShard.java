@@ -23,6 +23,7 @@ import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.RegisterCodec;
 import coterie.replication.strong.transaction.TransactionEnvironment;
 import coterie.replication.strong.transaction.Transactions;
+import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RegisterRequest;
@@ -52,6 +53,7 @@ public final class StrongShard {
     private final StrongCoordinator coordinator;
     private final Transactions transactions;
     private final StrongListingSource listing;
+    private final StrongListings listings;
     private final StrongRangeSource ranges;
     private final StrongPartitions partitions;
     private final RegisterPageServer pageServer;
@@ -73,8 +75,9 @@ public final class StrongShard {
                                 shard::executeTransactionStep),
                         proposers::nextVersion);
         this.coordinator = new StrongCoordinator(shard, proposers, transactions.cleanup());
-        this.listing = new StrongListingSource(shard, maintenance, this::execute);
-        this.ranges = new StrongRangeSource(shard, listing);
+        this.listing = new StrongListingSource(shard);
+        this.listings = new StrongListings(shard, maintenance, this::execute);
+        this.ranges = new StrongRangeSource(shard, listing, maintenance, this::execute);
         this.partitions = new StrongPartitions(shard, partitionIds, this::onPartitionReady);
         this.pageServer = new RegisterPageServer(shard, partitions, maintenance);
         this.repair = new RegisterRepair(shard, replica, proposers, transactions.cleanup());
@@ -242,6 +245,11 @@ public final class StrongShard {
         ranges.serve(request, reply -> shard.reply(from, reply));
     }
 
+    /** Serves a listing of several partitions. */
+    public void serve(NodeId from, ListPartitions request, int shardCount) {
+        listings.serve(request, shardCount, reply -> shard.reply(from, reply));
+    }
+
     /** Serves another node's request. */
     public void serve(NodeId from, RegisterRequest<?> request) {
         Consumer<PeerReply> onReply = reply -> shard.reply(from, reply);
@@ -255,7 +263,7 @@ public final class StrongShard {
             }
             case RegisterRequest.Propose propose ->
                     coordinator.onForwardedRequest(from, propose, onReply);
-            case RegisterRequest.ListRegisters list -> listing.serve(list, onReply);
+            case RegisterRequest.ListRegisters list -> listings.serve(list, onReply);
             case RegisterRequest.Fetch fetch -> pageServer.fetch(fetch, onReply);
             case RegisterRequest.Compare compare -> {
                 sweeps.staleReplicas().onCompareRequest(from, compare);

@@ -14,6 +14,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.ReplicaCount.Symbolic;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -174,11 +175,13 @@ class ListingCoverageTest {
     }
 
     @Test
-    void cheapListingSendsOneRequestPerPartitionUnlessItNamesAnotherN() {
+    void cheapListingAsksOneReplicaOfEachPartitionUnlessItNamesAnotherN() {
         store(KEY, VALUE, 1, 0);
 
         assertThat(list(null, Symbolic.ONE).keys()).isEmpty();
-        assertThat(cluster.sentBy(coordinator, PeerRequest.ListKeys.class)).hasSize(8);
+        assertThat(cluster.sentBy(coordinator, ListPartitions.class))
+                .flatExtracting(ListPartitions::starts)
+                .hasSize(8);
         assertThat(list(1, Symbolic.ONE).keys()).hasSize(1);
         assertThat(cluster.hasRecord(id(coordinator), KEY)).as("copied by the listing").isFalse();
     }
@@ -250,6 +253,7 @@ class ListingCoverageTest {
         cluster.setMessageFilter((to, message) ->
                 !to.value().equals(node)
                         || !(message instanceof PeerRequest.ListKeys
+                                || message instanceof ListPartitions
                                 || message instanceof PeerRequest.ReadRange));
     }
 

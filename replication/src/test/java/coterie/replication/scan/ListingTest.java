@@ -12,6 +12,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.property.Property;
@@ -189,7 +190,9 @@ class ListingTest {
     void failedListingReportsTheRequiredCountAndEachReplicaState() {
         setReplicaCount(5);
         cluster.setMessageFilter((to, message) ->
-                to.value().equals("n1") || !(message instanceof PeerRequest.ListKeys));
+                to.value().equals("n1")
+                        || !(message instanceof PeerRequest.ListKeys
+                                || message instanceof ListPartitions));
         List<ListOutcome> outcomes = new ArrayList<>();
         cluster.node("n1")
                 .ordinaryKeys()

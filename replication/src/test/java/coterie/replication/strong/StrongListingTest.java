@@ -12,6 +12,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.RegisterRequest.ListRegisters;
 import coterie.ring.property.Property;
 import java.util.ArrayList;
@@ -124,8 +125,10 @@ class StrongListingTest {
     @Test
     void listingTimesOutWhenReplicasDoNotRespond() {
         putAll();
-        cluster.setMessageFilter(
-                (to, message) -> to.value().equals("n1") || !(message instanceof ListRegisters));
+        cluster.setMessageFilter((to, message) ->
+                to.value().equals("n1")
+                        || !(message instanceof ListRegisters
+                                || message instanceof ListPartitions));
 
         ListOutcome outcome = listPage(cluster, "n1", "", MAX_LIMIT, null);
 
@@ -215,7 +218,8 @@ class StrongListingTest {
     }
 
     private int sentListRequests() {
-        return cluster.sentBy("n1", ListRegisters.class).size();
+        return cluster.sentBy("n1", ListRegisters.class).size()
+                + cluster.sentBy("n1", ListPartitions.class).size();
     }
 
     /**

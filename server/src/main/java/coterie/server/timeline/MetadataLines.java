@@ -6,6 +6,7 @@ import coterie.replication.membership.metadata.MemberDirectories;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
+import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.RingChange;
@@ -32,6 +33,7 @@ final class MetadataLines {
         if (!from.pendingDrops().isEmpty() && to.pendingDrops().isEmpty()) {
             lines.add("all members have dropped the partitions that they no longer replicate");
         }
+        lines.addAll(missedChanges(from.missedChanges(), to.missedChanges()));
         after.losses()
                 .damaged()
                 .forEach((member, partitions) -> {
@@ -59,6 +61,15 @@ final class MetadataLines {
             }
         }
         return lines;
+    }
+
+    private static List<String> missedChanges(MissedChanges from, MissedChanges to) {
+        if (!from.skipped().containsAll(to.skipped())) {
+            return List.of("the ring change continues without " + to.skipped());
+        }
+        return !from.uncompared().isEmpty() && to.uncompared().isEmpty()
+                ? List.of("no member is behind a ring change any more")
+                : List.of();
     }
 
     private static String takeover(NodeId member, MemberDirectories.Registration registration) {

@@ -7,9 +7,11 @@ import coterie.replication.testkit.Network;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
+import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
 import coterie.replication.transport.message.NodeMessage.HealthMessage;
+import coterie.replication.transport.message.PartitionPage;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RepairReply;
@@ -147,8 +149,23 @@ final class FaultInjector {
                             keys.epoch(),
                             keys.keys().subList(1, keys.keys().size()),
                             keys.resumeAfter());
+            case ListPartitions.Pages reply when fault == PlantedFault.HIDES_KEYS ->
+                    new ListPartitions.Pages(
+                            reply.id(),
+                            reply.epoch(),
+                            reply.shardCount(),
+                            reply.hasReachedLimit(),
+                            reply.pages().stream().map(FaultInjector::withoutFirstKey).toList());
             default -> message;
         };
+    }
+
+    private static PartitionPage withoutFirstKey(PartitionPage page) {
+        return new PartitionPage(
+                page.entries().stream().skip(1).toList(),
+                page.resumeAfter(),
+                page.isVerified(),
+                page.rejection());
     }
 
     /**

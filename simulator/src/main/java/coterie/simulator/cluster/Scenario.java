@@ -310,6 +310,31 @@ public record Scenario(
                 fault);
     }
 
+    /** Returns a copy with another number of members, which have one or two shards. */
+    Scenario withMembers(int members) {
+        return withRing(ring(members, FIXED_PARTITIONS, new SplittableRandom(seed)));
+    }
+
+    /** Returns a copy with this ring. Every other member has two shards. */
+    Scenario withRing(Ring newRing) {
+        return new Scenario(
+                seed,
+                newRing,
+                IntStream.range(0, newRing.members().size()).mapToObj(i -> 1 + i % 2).toList(),
+                keys,
+                clients,
+                requests,
+                thinkTimeNanos,
+                maxRequestsInFlight,
+                maxSiblings,
+                networkFaults,
+                nodeFailures,
+                latency,
+                repairConfig,
+                churn,
+                fault);
+    }
+
     /** Returns a copy for a workload that needs the features of this version. */
     Scenario atLeast(ClusterVersion oldest) {
         return with(churn.atLeast(oldest));

@@ -231,16 +231,13 @@ class RequestCostTest implements Interceptor {
             // The coordinator reads a map, and it is a replica.
             case MAP_ADD, INCREMENT -> write + (isSession ? R - 1 : 0);
             case MAP_REMOVE -> write + R - 1;
-            case LIST -> listingCalls(request.through(), N);
-            case STRONG_LIST -> listingCalls(request.through(), R);
+            case LIST, STRONG_LIST ->
+                    shardCount() - cluster.machine(request.through()).shardCount();
         };
     }
 
-    private int listingCalls(NodeId through, int replicas) {
-        return cluster.partitioner().all().stream()
-                .map(cluster.ring()::replicas)
-                .mapToInt(list -> list.contains(through, N) ? replicas - 1 : replicas)
-                .sum();
+    private int shardCount() {
+        return cluster.machines().stream().mapToInt(Machine::shardCount).sum();
     }
 
     /** The more shards a node has, the more writes have a commit of their own, like this one. */

@@ -9,6 +9,7 @@ import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.FeedPeerRequest;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
+import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
 import coterie.replication.transport.message.NodeMessage.HealthMessage;
@@ -70,6 +71,7 @@ final class TranscriptFormatter {
             case WriteRequest.ForwardWrite write -> of(write);
             case PeerRequest.ListKeys list ->
                     "ListKeys " + list.bucket() + " of " + list.partition();
+            case ListPartitions list -> "ListPartitions " + list.bucket();
             case ReadRange range -> "ReadRange " + range.fetch().keys().bucket();
             case PeerReply.RangePage page -> "RangePage, " + page.rows().size();
 
@@ -103,6 +105,7 @@ final class TranscriptFormatter {
             case PeerReply.HintDelivered delivered ->
                     "HintDelivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
             case PeerReply.ForwardReply forwarded -> "ForwardReply " + of(forwarded.outcome());
+            case ListPartitions.Pages reply -> "Pages, " + reply.pages().size();
             case PeerReply.Keys keys -> "Keys, " + keys.keys().size();
             case WriteRequest.ReplicateDelta _,
                     WriteRequest.ReplicatePatch _,

@@ -6,6 +6,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
+import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PendingRingChange;
@@ -112,6 +113,11 @@ public record ClusterMetadata(
         return counts;
     }
 
+    /** The largest N of any request that does not name its own. */
+    public int largestConfiguredN() {
+        return Math.max(replicaCounts().getLast(), strong.replicaCount());
+    }
+
     /** Whether the features and formats of a version may be used. */
     public boolean supports(ClusterVersion required) {
         return version.isAtLeast(required);
@@ -166,6 +172,8 @@ public record ClusterMetadata(
             case Command.Upgrade upgrade -> upgrade(upgrade);
             case Command.Advance advance -> advanceRingChange(advance);
             case Command.Cancel _ -> applyRingChangeResult(membership.cancel(), addresses);
+            case Command.OnMissedChanges missed ->
+                    supports(ClusterVersion.V0_9) ? applyToMissedChanges(missed) : unchanged();
             case Command.SetBucket set -> set(set);
             case Command.RemoveBucket remove -> removeBucket(remove);
             case Command.PatchBucket patch -> patchBucket(patch);
@@ -319,6 +327,21 @@ public record ClusterMetadata(
                 .with(membership.advance(), addresses);
     }
 
+    private CommandResult applyToMissedChanges(Command.OnMissedChanges command) {
+        return switch (command) {
+            case Command.ContinueWithout(RingChange change, Set<NodeId> members) ->
+                    applyRingChangeResult(
+                            membership.continueWithout(change, members, largestConfiguredN()),
+                            addresses);
+            case Command.CaughtUp(NodeId member, Set<PartitionId> partitions, Epoch at) ->
+                    with(membership.withCaughtUp(member, partitions, at), strong);
+        };
+    }
+
+    ClusterMetadata with(MissedChanges missed) {
+        return with(membership.with(missed), strong).state();
+    }
+
     private CommandResult beginEpoch() {
         return with(membership.skipToEpoch(membership.epoch().next()), strong);
     }
@@ -382,6 +405,13 @@ public record ClusterMetadata(
             return rejected(
                     Reason.CONFLICT,
                     MAX_BUCKETS + " buckets already have properties, which is the limit");
+        }
+        List<NodeId> behind = membership.missedChanges().membersAffecting(command.properties().n());
+        if (!behind.isEmpty()) {
+            return rejected(
+                    Reason.CONFLICT,
+                    "n cannot exceed %s until %s have caught up with a ring change; start or remove them"
+                            .formatted(membership.missedChanges().maxN(), behind));
         }
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
         BucketProperties before = bucket(command.bucket());

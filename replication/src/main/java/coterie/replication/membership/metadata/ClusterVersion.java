@@ -32,10 +32,13 @@ public enum ClusterVersion {
     V0_7(9, 8),
 
     /** Adds lost keys as records, and lost ranges in the metadata. */
-    V0_8(10, 9);
+    V0_8(10, 9),
+
+    /** Adds ring changes without some members, and listings of many partitions at once. */
+    V0_9(11, 10);
 
     /** The version of this build. */
-    public static final ClusterVersion LATEST = V0_8;
+    public static final ClusterVersion LATEST = V0_9;
 
     private final int metadataFormat;
     private final int directoryFormat;

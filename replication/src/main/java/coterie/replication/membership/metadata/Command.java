@@ -4,6 +4,7 @@ import coterie.replication.api.BucketProperties;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
+import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
@@ -106,6 +107,25 @@ public sealed interface Command {
 
     /** Cancels the ring change in progress. */
     record Cancel() implements Command {}
+
+    /** A command about {@link MissedChanges}. It requires {@link ClusterVersion#V0_9}. */
+    sealed interface OnMissedChanges extends Command {}
+
+    /**
+     * Lets a ring change continue without members that store none of its moved keys.
+     *
+     * @param change if another one is in progress, the command does nothing
+     */
+    record ContinueWithout(RingChange change, Set<NodeId> members) implements OnMissedChanges {}
+
+    /**
+     * Reports that a member which has missed a change has compared the partitions with all their
+     * replicas.
+     *
+     * @param at the epoch of the comparisons; in another one, the command does nothing
+     */
+    record CaughtUp(NodeId member, Set<PartitionId> partitions, Epoch at)
+            implements OnMissedChanges {}
 
     /** A command that changes one bucket. */
     sealed interface OnBucket extends Command {

@@ -3,6 +3,7 @@ package coterie.replication.membership.metadata;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
+import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.PendingRingChange;
@@ -54,13 +55,15 @@ final class MembershipCodec {
                 });
     }
 
+    /** The missed changes are at the end of the cluster metadata. */
     static Membership readMembership(Input in) throws MalformedException {
         return new Membership(
                 readEpoch(in),
                 readRing(in),
                 in.u8() == 0 ? null : readPendingChange(in),
                 readFormerMembers(in),
-                readPendingDrops(in));
+                readPendingDrops(in),
+                MissedChanges.NONE);
     }
 
     private static @Nullable PendingRingChange readPendingChange(Input in)

@@ -62,6 +62,9 @@ public final class MetadataCodec {
     /** Adds the damaged and lost ranges at the end. */
     private static final int STATE_FORMAT_WITH_LOSSES = 10;
 
+    /** Adds the missed ring changes at the end. */
+    private static final int STATE_FORMAT_WITH_MISSED_CHANGES = 11;
+
     public static final int COMMAND_FORMAT = 1;
 
     private static final int BEGIN = 1;
@@ -153,6 +156,9 @@ public final class MetadataCodec {
         if (format >= STATE_FORMAT_WITH_LOSSES) {
             RangeLossesCodec.put(out, state.losses());
         }
+        if (format >= STATE_FORMAT_WITH_MISSED_CHANGES) {
+            MissedChangesCodec.put(out, state.membership().missedChanges());
+        }
         return out.toBytes();
     }
 
@@ -193,6 +199,9 @@ public final class MetadataCodec {
                                     ? RangeLosses.NONE
                                     : RangeLossesCodec.read(in),
                             ClusterVersion.ofMetadataFormat(format));
+            if (format >= STATE_FORMAT_WITH_MISSED_CHANGES) {
+                state = state.with(MissedChangesCodec.read(in));
+            }
             checkEnd(in);
             return state;
         } catch (IllegalArgumentException e) {
@@ -285,6 +294,7 @@ public final class MetadataCodec {
                 out.u8(set.copies());
             }
             case Command.OnRanges onRanges -> RangeLossesCodec.put(out, onRanges);
+            case Command.OnMissedChanges missed -> MissedChangesCodec.put(out, missed);
             case Command.BeginEpoch _ -> out.u8(BEGIN_EPOCH);
             case Command.AcceptLoss accept -> {
                 out.u8(ACCEPT_LOSS);
@@ -370,6 +380,8 @@ public final class MetadataCodec {
             case RangeLossesCodec.COMPARED -> RangeLossesCodec.readCompared(in);
             case RangeLossesCodec.LOST -> RangeLossesCodec.readLost(in);
             case RangeLossesCodec.ACCEPT_LOST_RANGES -> RangeLossesCodec.readAcceptance(in);
+            case MissedChangesCodec.CONTINUE_WITHOUT -> MissedChangesCodec.readContinueWithout(in);
+            case MissedChangesCodec.CAUGHT_UP -> MissedChangesCodec.readCaughtUp(in);
             case BEGIN_EPOCH -> new Command.BeginEpoch();
             case ACCEPT_LOSS -> new Command.AcceptLoss(MembershipCodec.readEpoch(in));
             case RAISE_FENCING_FLOOR -> new Command.RaiseFencingFloor(in.varint());

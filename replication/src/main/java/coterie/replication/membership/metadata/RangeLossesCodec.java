@@ -125,12 +125,12 @@ final class RangeLossesCodec {
         return new Command.AcceptLostRanges(at, bucket.isEmpty() ? null : bucket);
     }
 
-    private static void put(Output out, Set<PartitionId> partitions) {
+    static void put(Output out, Set<PartitionId> partitions) {
         out.varint(partitions.size());
         new TreeSet<>(partitions).forEach(partition -> out.u16(partition.value()));
     }
 
-    private static Set<PartitionId> readPartitions(Input in) throws MalformedException {
+    static Set<PartitionId> readPartitions(Input in) throws MalformedException {
         Set<PartitionId> partitions = new TreeSet<>();
         for (int remaining = in.count(Short.BYTES); remaining > 0; remaining--) {
             partitions.add(PartitionId.of(in.u16()));

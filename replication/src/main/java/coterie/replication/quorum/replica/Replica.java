@@ -1,9 +1,5 @@
 package coterie.replication.quorum.replica;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.BucketProperties.Conflict;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumSpec;
 import coterie.replication.shard.Claim;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
@@ -19,7 +15,6 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.Change;
-import coterie.storage.Listing;
 import coterie.storage.Merge;
 import coterie.storage.MergeDelta;
 import coterie.storage.Page;
@@ -37,13 +32,10 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Stores this node's replicas of one shard's keys, and serves other nodes' requests for them. */
 public final class Replica {
-
-    static final int MAX_KEYS_PER_PAGE = 10_000;
 
     /**
      * The longest pause that this node requests from a node that sends it hints or hands over
@@ -281,50 +273,6 @@ public final class Replica {
         long pauseNanos = shard.budget().spendOnWrite(request.record().siblings().sizeBytes());
         int pauseMillis = (int) Math.min(MAX_PAUSE_MILLIS, pauseNanos / 1_000_000);
         return new PeerReply.HintDelivered(request.id(), shard.epoch(), pauseMillis);
-    }
-
-    public void serveKeyListing(NodeId from, PeerRequest.ListKeys request) {
-        BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
-        Quorum readQuorum =
-                QuorumSpec.ofListing(bucket, bucket.r(), bucket.kind())
-                        .resolve(shard.placement().listSize(bucket.kind()));
-        Supplier<Claim.Evidence> evidence =
-                () ->
-                        shard.trust()
-                                .evidenceFor(
-                                        request.partition(),
-                                        request.bucket(),
-                                        readQuorum.n(),
-                                        readQuorum.required());
-        if (rejectIfLost(from, request, evidence.get().claim())) {
-            return;
-        }
-        Listing listing =
-                new Listing(
-                        request.partition(),
-                        request.bucket(),
-                        request.prefix(),
-                        request.after(),
-                        Math.clamp(request.limit(), 1, MAX_KEYS_PER_PAGE),
-                        bucket.conflict() == Conflict.LAST_WRITE_WINS,
-                        shard.expiryCutoffMillis());
-        shard.engine()
-                .scan(
-                        listing,
-                        page ->
-                                shard.reply(
-                                        from,
-                                        page == null
-                                                ? new PeerReply.Refused(
-                                                        request.id(),
-                                                        shard.epoch(),
-                                                        Reason.OVERLOADED)
-                                                : new PeerReply.Keys(
-                                                        request.id(),
-                                                        shard.epoch(),
-                                                        page.entries(),
-                                                        page.resumeAfter(),
-                                                        evidence.get().countsForStrictRead())));
     }
 
     /** Serves one page of a range read. */

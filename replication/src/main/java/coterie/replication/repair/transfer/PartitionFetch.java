@@ -54,13 +54,13 @@ final class PartitionFetch {
     private int failures;
 
     /**
-     * @param deadMembers departing members that are treated as dead, and are not waited for
+     * @param absentMembers the dead and the skipped members, which are not waited for
      * @param onProgress runs when the reported progress changes
      */
     PartitionFetch(
             RepairContext repairContext,
             IncomingReplica incoming,
-            List<NodeId> deadMembers,
+            List<NodeId> absentMembers,
             Runnable onProgress) {
         this.repairContext = repairContext;
         this.shard = repairContext.shard();
@@ -69,7 +69,7 @@ final class PartitionFetch {
         this.oldPlacement = shard.placement().readReplicas(incoming.partition());
         this.oldReplicas =
                 incoming.sources(shard.rings().readRing()).stream()
-                        .filter(node -> !deadMembers.contains(node))
+                        .filter(node -> !absentMembers.contains(node))
                         .toList();
         this.uncomparedReplicas = new TreeSet<>(oldReplicas);
         this.onProgress = onProgress;

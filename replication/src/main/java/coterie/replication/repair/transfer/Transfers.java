@@ -8,6 +8,7 @@ import coterie.replication.transport.message.TransferStatus;
 import coterie.replication.transport.message.TransferStatus.RunningTransfer;
 import coterie.ring.Epoch;
 import coterie.ring.IncomingReplica;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PendingRingChange;
@@ -99,7 +100,7 @@ public final class Transfers {
                 if (incoming != null) {
                     fetches.add(
                             new PartitionFetch(
-                                    repairContext, incoming, deadMembers(), this::publishStatus));
+                                    repairContext, incoming, absentMembers(), this::publishStatus));
                 }
             }
             remainingFetches = fetches.size();
@@ -114,9 +115,14 @@ public final class Transfers {
                 shard.placement().extraWriteReplicas(partition));
     }
 
-    private List<NodeId> deadMembers() {
-        PendingRingChange change = shard.rings().metadata().membership().pendingChange();
-        return change == null ? List.of() : change.deadMembers();
+    private List<NodeId> absentMembers() {
+        Membership membership = shard.rings().metadata().membership();
+        List<NodeId> absent = new ArrayList<>(membership.missedChanges().skipped());
+        PendingRingChange change = membership.pendingChange();
+        if (change != null) {
+            absent.addAll(change.deadMembers());
+        }
+        return absent;
     }
 
     private void startFetchesIfAllowed() {

@@ -46,6 +46,7 @@ final class MessageTable {
                     row(0x0A, PeerRequest.ReportRequest.class, PeerRequest.ReportRequest::decode),
                     row(0x0B, ReplicateDelta.class, ReplicateDelta::decode),
                     row(0x0C, PeerRequest.ReadRange.class, PeerRequest.ReadRange::decode),
+                    row(0x0D, ListPartitions.class, ListPartitions::decode),
                     row(0x0F, ReplicatePatch.class, ReplicatePatch::decode),
                     row(0x10, TreeNode.class, TreeNode::decode, 0x19, TreeNode::isSplit),
                     row(
@@ -98,6 +99,7 @@ final class MessageTable {
                     row(0x8A, Ack.class, (id, epoch, _) -> new Ack(id, epoch)),
                     row(0x8B, PeerReply.ReportReply.class, PeerReply.ReportReply::decode),
                     row(0x8C, PeerReply.RangePage.class, PeerReply.RangePage::decode),
+                    row(0x8D, ListPartitions.Pages.class, ListPartitions.Pages::decode),
                     row(0x90, RepairReply.TreeDigests.class, RepairReply.TreeDigests::decode),
                     row(0x91, RepairReply.Versions.class, RepairReply.Versions::decode),
                     row(0x92, Rehashed.class, (id, epoch, _) -> new Rehashed(id, epoch)),

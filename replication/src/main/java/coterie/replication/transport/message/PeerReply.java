@@ -31,6 +31,7 @@ public sealed interface PeerReply extends Message
                 PeerReply.HintDelivered,
                 PeerReply.ForwardReply,
                 PeerReply.Keys,
+                ListPartitions.Pages,
                 PeerReply.RangePage,
                 PeerReply.Ack,
                 PeerReply.ReportReply,

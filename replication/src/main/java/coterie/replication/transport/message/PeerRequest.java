@@ -22,6 +22,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
         permits PeerRequest.Read,
                 WriteRequest,
                 PeerRequest.ListKeys,
+                ListPartitions,
                 PeerRequest.Probe,
                 PeerRequest.ReportRequest,
                 PeerRequest.AcceptLoss,

@@ -39,13 +39,17 @@ class ClusterVersionTest {
                 apply(version06, new Command.Upgrade(ClusterVersion.V0_7, Epoch.FIRST));
         ClusterMetadata version08 =
                 apply(version07, new Command.Upgrade(ClusterVersion.V0_8, Epoch.FIRST));
+        ClusterMetadata version09 =
+                apply(version08, new Command.Upgrade(ClusterVersion.V0_9, Epoch.FIRST));
 
         List<ClusterMetadata> states =
                 List.of(
                         INITIAL, version02, version03, version04, version05, version06, version07,
-                        version08);
+                        version08, version09);
         assertThat(states).map(ClusterMetadata::version).containsExactly(ClusterVersion.values());
-        assertThat(states).map(MetadataCodec::formatOf).containsExactly(1, 3, 5, 6, 7, 8, 9, 10);
+        assertThat(states)
+                .map(MetadataCodec::formatOf)
+                .containsExactly(1, 3, 5, 6, 7, 8, 9, 10, 11);
     }
 
     @Test

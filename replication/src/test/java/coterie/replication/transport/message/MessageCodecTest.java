@@ -59,7 +59,9 @@ class MessageCodecTest {
                     assertThat(encode(decoded)).isEqualTo(bytes);
                     // Records with array components do not compare by content, so the byte
                     // comparison above covers them.
-                    if (!(message instanceof PeerRequest.ListKeys)
+                    if (!(message instanceof PeerRequest.ListKeys
+                                    || message instanceof ListPartitions
+                                    || message instanceof ListPartitions.Pages)
                             && !(message instanceof ReadRange)
                             && !(message instanceof FeedPeerRequest.Changes)
                             && !(message instanceof FeedPeerRequest.AwaitChanges)
@@ -113,6 +115,8 @@ class MessageCodecTest {
             case WitnessReply _ -> List.of(2 * Long.BYTES, 3 * Long.BYTES, 5 * Long.BYTES);
             case RepairRequest.CollectTombstones request ->
                     List.of(timesBytes(request.storedAtMillis()));
+            case NodeMessage.ClockMessage.ClockReading _ ->
+                    List.of(Long.BYTES, 2 * Long.BYTES, 3 * Long.BYTES);
             case RepairReply.Collected reply -> List.of(timesBytes(reply.storedAtMillis()));
             default -> List.of();
         };

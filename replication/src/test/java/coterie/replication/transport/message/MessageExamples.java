@@ -15,6 +15,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.paxos.PaxosExamples;
+import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.Version;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
@@ -48,6 +49,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** Generates random messages for property tests. */
 final class MessageExamples {
@@ -164,7 +166,8 @@ final class MessageExamples {
         Key key = Key.of(BUCKETS.generate(random), KEYS.generate(random));
         int replicaCount = random.nextInt(1, 10);
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
-        return switch (random.nextInt(11)) {
+        return switch (random.nextInt(12)) {
+            case 11 -> listing(id, epoch, random);
             case 10 -> range(id, epoch, random);
             case 5, 6 -> RepairExamples.request(id, epoch, random);
             case 7 ->
@@ -227,6 +230,50 @@ final class MessageExamples {
         };
     }
 
+    /** Few different keys, because a repeated one has an encoding of its own. */
+    private static byte @Nullable [] position(SplittableGenerator random) {
+        return random.nextBoolean() ? null : new byte[random.nextInt(3)];
+    }
+
+    private static ListPartitions listing(long id, Epoch epoch, SplittableGenerator random) {
+        Gen<ListPartitions.Start> starts =
+                each ->
+                        new ListPartitions.Start(
+                                PartitionId.of(each.nextInt(4_096)), position(each));
+        return new ListPartitions(
+                id,
+                epoch,
+                random.nextBoolean(),
+                BUCKETS.generate(random),
+                Gen.bytes(0, 9).generate(random),
+                random.nextInt(Integer.MAX_VALUE),
+                Gen.lists(starts, 1, 9).generate(random));
+    }
+
+    private static PeerReply pages(long id, Epoch epoch, SplittableGenerator random) {
+        Gen<RegisterReply.Listed.Entry> entries =
+                each ->
+                        new RegisterReply.Listed.Entry(
+                                KEYS.generate(each),
+                                each.nextBoolean() ? Ballot.NONE : Ballot.startOf(7),
+                                each.nextBoolean());
+        Gen<PartitionPage> pages =
+                each ->
+                        each.nextInt(4) == 0
+                                ? PartitionPage.rejected(PeerReply.Reason.DATA_LOST)
+                                : new PartitionPage(
+                                        Gen.lists(entries, 0, 3).generate(each),
+                                        position(each),
+                                        each.nextBoolean(),
+                                        null);
+        return new ListPartitions.Pages(
+                id,
+                epoch,
+                random.nextInt(1, 257),
+                random.nextBoolean(),
+                Gen.lists(pages, 0, 9).generate(random));
+    }
+
     private static QuorumSpec quorumSpec(int replicaCount, SplittableGenerator random) {
         return new QuorumSpec(
                 replicaCount,
@@ -235,7 +282,8 @@ final class MessageExamples {
     }
 
     private static PeerReply reply(long id, Epoch epoch, SplittableGenerator random) {
-        return switch (random.nextInt(13)) {
+        return switch (random.nextInt(14)) {
+            case 13 -> pages(id, epoch, random);
             case 12 -> rangePage(id, epoch, random);
             case 6, 7 -> RepairExamples.reply(id, epoch, random);
             case 11 ->

@@ -275,6 +275,36 @@ class MessageLayoutTest {
     }
 
     @Test
+    void encodesListingsOfSeveralPartitions() {
+        byte[] key = {7};
+        List<ListPartitions.Start> starts =
+                List.of(
+                        new ListPartitions.Start(new PartitionId(1), key),
+                        new ListPartitions.Start(new PartitionId(2), null),
+                        new ListPartitions.Start(new PartitionId(3), key));
+        assertLayout(
+                new ListPartitions(ID, EPOCH, true, "b", new byte[0], 11, starts),
+                "0d"
+                        + HEADER
+                        + "01"
+                        + "0162"
+                        + "00"
+                        + "0000000b"
+                        + "03"
+                        + "0001020107"
+                        + "000200"
+                        + "000301");
+        List<PartitionPage> pages =
+                List.of(
+                        PartitionPage.ofOrdinaryKeys(List.of(key), key, true),
+                        PartitionPage.rejected(PeerReply.Reason.OVERLOADED),
+                        PartitionPage.ofOrdinaryKeys(List.of(), key, false));
+        assertLayout(
+                new ListPartitions.Pages(ID, EPOCH, 4, true, pages),
+                "8d" + HEADER + "03" + "01" + "03" + "01020107" + "01010701" + "0202" + "000100");
+    }
+
+    @Test
     void encodesRepliesProbesAndReports() {
         assertLayout(
                 new PeerReply.ReadReply(ID, EPOCH, new ReplicatedRecord(SIBLINGS, 3), true),

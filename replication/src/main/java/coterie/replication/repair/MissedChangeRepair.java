@@ -1,0 +1,76 @@
+package coterie.replication.repair;
+
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Epoch;
+import coterie.ring.MissedChanges;
+import coterie.ring.PartitionId;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Catches up with the {@link MissedChanges} of this member: it compares their partitions with all
+ * replicas, and tells the metadata log. Only the log records what is left, so a crash loses nothing
+ * but time.
+ */
+public final class MissedChangeRepair {
+
+    private static final long POLL_NANOS = 500_000_000L;
+    private static final long COMMIT_TIMEOUT_NANOS = 3_000_000_000L;
+
+    private final ShardContext shard;
+    private final AntiEntropy antiEntropy;
+    private final List<PartitionId> partitions;
+    private @Nullable Epoch epoch;
+    private long sinceNanos;
+    private boolean isPolling;
+
+    public MissedChangeRepair(
+            ShardContext shard, AntiEntropy antiEntropy, List<PartitionId> partitions) {
+        this.shard = shard;
+        this.antiEntropy = antiEntropy;
+        this.partitions = partitions;
+    }
+
+    /** Starts the comparisons that the current metadata needs. */
+    public void reconcile() {
+        if (!isPolling && !due().isEmpty()) {
+            isPolling = true;
+            shard.environment().schedule(POLL_NANOS, this::poll);
+        }
+    }
+
+    /** Until former replicas have handed over their records, the current ones may all lack one. */
+    private Set<PartitionId> due() {
+        Set<PartitionId> uncompared =
+                shard.rings().metadata().membership().missedChanges().uncomparedOn(shard.self());
+        if (uncompared.isEmpty() || !shard.placement().isRebalanceComplete()) {
+            return Set.of();
+        }
+        Set<PartitionId> due = new TreeSet<>(partitions);
+        due.retainAll(uncompared);
+        return due;
+    }
+
+    private void poll() {
+        isPolling = false;
+        if (!shard.epoch().equals(epoch) || !shard.isRollbackCheckDone()) {
+            epoch = shard.epoch();
+            sinceNanos = shard.environment().nanos();
+        }
+        Set<PartitionId> compared = new TreeSet<>(due());
+        compared.removeIf(partition -> !antiEntropy.isVerifiedWithAllSince(partition, sinceNanos));
+        if (compared.isEmpty()) {
+            reconcile();
+            return;
+        }
+        shard.commit(
+                new Command.CaughtUp(shard.self(), compared, shard.epoch()),
+                COMMIT_TIMEOUT_NANOS,
+                _ -> {});
+        isPolling = true;
+        shard.environment().schedule(COMMIT_TIMEOUT_NANOS, this::poll);
+    }
+}
