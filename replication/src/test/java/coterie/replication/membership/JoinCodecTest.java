@@ -83,7 +83,7 @@ class JoinCodecTest {
                                 + "00"
                                 + "00"
                                 + "010203"
-                                + "0a");
+                                + "0b");
         assertThat(
                         HexFormat.of()
                                 .formatHex(

@@ -11,6 +11,7 @@ import coterie.replication.api.TransactionRequest;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Condition;
+import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
@@ -369,7 +370,8 @@ class RangeReadTest {
                                         new RangeRequest(entirePartition, 9, 9, null, timeout))
                                 .entries())
                 .hasSize(1);
-        assertThat(cluster.nodes.sentBy(cluster.nonPrimary, RegisterRequest.ListRegisters.class))
+        assertThat(cluster.nodes.sentBy(cluster.nonPrimary, ListPartitions.class))
+                .flatExtracting(ListPartitions::starts)
                 .hasSize(2);
     }
 }

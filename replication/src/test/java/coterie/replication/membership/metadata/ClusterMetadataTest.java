@@ -301,8 +301,8 @@ class ClusterMetadataTest {
     @Test
     void newerFormatsAreRejected() {
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {11}))
-                .withMessageContaining("format 11");
+                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {12}))
+                .withMessageContaining("format 12");
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> MetadataCodec.decodeCommand(new byte[] {1, 99}))
                 .withMessageContaining("99");
