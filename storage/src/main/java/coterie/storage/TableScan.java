@@ -17,7 +17,7 @@ public sealed interface TableScan<P>
                 HintScan,
                 Listing,
                 RegisterListing,
-                MergedListing,
+                Listing.Merged,
                 RangeScan,
                 ChangeScan,
                 StampScan,

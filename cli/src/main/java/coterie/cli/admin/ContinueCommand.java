@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "continue",
         description = {
-            "Lets the ring change in progress continue without members that are down.",
+            "Lets a ring change continue without members that are down.",
             "They must store none of the moved keys, for the n of any bucket. Until they are back,"
                     + " strict reads with a larger N of their own can fail."
         },

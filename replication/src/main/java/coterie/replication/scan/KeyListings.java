@@ -7,14 +7,13 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.shard.Claim;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.ListPartitions;
-import coterie.replication.transport.message.PartitionPage;
 import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.ring.PartitionId;
 import coterie.storage.Listing;
-import coterie.storage.MergedListing;
 import coterie.storage.Page;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -91,7 +90,7 @@ public final class KeyListings {
         }
         shard.engine()
                 .scan(
-                        new MergedListing.OfKeys(listings, keys.limit),
+                        new Listing.Merged.OfKeys(listings, keys.limit),
                         result ->
                                 listener.accept(
                                         result == null
@@ -107,7 +106,7 @@ public final class KeyListings {
     private List<PartitionPage> pagesOf(
             List<ListPartitions.Start> starts,
             List<Claim.Evidence> before,
-            MergedListing.Pages<byte[]> result) {
+            Listing.Merged.Pages<byte[]> result) {
         List<PartitionPage> pages = new ArrayList<>(starts.size());
         Iterator<Page<byte[], byte[]>> scanned = result.pages().iterator();
         for (int i = 0; i < starts.size(); i++) {

@@ -2,8 +2,8 @@ package coterie.replication.scan;
 
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.PartitionPage;
 import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;

@@ -5,7 +5,7 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.scan.ListingSource;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.PartitionPage;
+import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RegisterReply.Listed;

@@ -10,11 +10,11 @@ import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.replication.strong.register.Register;
 import coterie.replication.strong.register.RegisterState;
-import coterie.replication.transport.message.ListPartitions;
-import coterie.replication.transport.message.PartitionPage;
 import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.RegisterReply.Listed;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.replication.transport.message.RegisterRequest.ListRegisters;
@@ -22,7 +22,6 @@ import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.DeletedRun;
 import coterie.storage.Listing;
-import coterie.storage.MergedListing;
 import coterie.storage.Page;
 import coterie.storage.RangeEntry;
 import coterie.storage.RegisterListing;
@@ -95,7 +94,7 @@ record StrongListings(
         }
         scan(
                 request,
-                new MergedListing.OfRegisters(listings, limit),
+                new Listing.Merged.OfRegisters(listings, limit),
                 listener,
                 result -> {
                     Pages pages = new Pages();

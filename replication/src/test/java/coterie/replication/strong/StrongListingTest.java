@@ -12,7 +12,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.testkit.ScriptedCluster;
-import coterie.replication.transport.message.ListPartitions;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.RegisterRequest.ListRegisters;
 import coterie.ring.property.Property;
 import java.util.ArrayList;

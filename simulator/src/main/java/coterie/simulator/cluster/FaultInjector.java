@@ -7,13 +7,13 @@ import coterie.replication.testkit.Network;
 import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
-import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
 import coterie.replication.transport.message.NodeMessage.HealthMessage;
-import coterie.replication.transport.message.PartitionPage;
 import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RingReport;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
@@ -142,14 +142,19 @@ final class FaultInjector {
                     new RepairReply.Versions(versions.id(), versions.epoch(), List.of(), null);
             case RepairReply.Verified verified when fault == PlantedFault.CLAIMS_COMPARISONS ->
                     new RepairReply.Verified(verified.id(), verified.epoch(), true);
-            case PeerReply.Keys keys
-                    when fault == PlantedFault.HIDES_KEYS && !keys.keys().isEmpty() ->
+            default -> fault == PlantedFault.HIDES_KEYS ? withoutFirstKeys(message) : message;
+        };
+    }
+
+    private static Message withoutFirstKeys(Message message) {
+        return switch (message) {
+            case PeerReply.Keys keys when !keys.keys().isEmpty() ->
                     new PeerReply.Keys(
                             keys.id(),
                             keys.epoch(),
                             keys.keys().subList(1, keys.keys().size()),
                             keys.resumeAfter());
-            case ListPartitions.Pages reply when fault == PlantedFault.HIDES_KEYS ->
+            case ListPartitions.Pages reply ->
                     new ListPartitions.Pages(
                             reply.id(),
                             reply.epoch(),

@@ -9,12 +9,12 @@ import coterie.replication.transport.message.ConsensusMessage;
 import coterie.replication.transport.message.FeedPeerRequest;
 import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
-import coterie.replication.transport.message.ListPartitions;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
 import coterie.replication.transport.message.NodeMessage.HealthMessage;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.PeerRequest.ReportRequest;
 import coterie.replication.transport.message.RegisterReply;
@@ -74,7 +74,6 @@ final class TranscriptFormatter {
             case ListPartitions list -> "ListPartitions " + list.bucket();
             case ReadRange range -> "ReadRange " + range.fetch().keys().bucket();
             case PeerReply.RangePage page -> "RangePage, " + page.rows().size();
-
             case PeerRequest.Probe _, PeerRequest.AcceptLoss _, PeerRequest.IsCopied _ ->
                     message.getClass().getSimpleName();
             case ReportRequest report -> "Report " + report.topic();

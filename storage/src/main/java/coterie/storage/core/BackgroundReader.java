@@ -3,7 +3,6 @@ package coterie.storage.core;
 import coterie.ring.Partitioner;
 import coterie.storage.ChangeScan;
 import coterie.storage.Listing;
-import coterie.storage.MergedListing;
 import coterie.storage.RangeScan;
 import coterie.storage.RegisterListing;
 import coterie.storage.Scan;
@@ -128,8 +127,8 @@ final class BackgroundReader {
             case ScrubScan step -> (P) scrubber.run(step);
             case Listing listing -> (P) ranges.keys(listing);
             case RegisterListing listing -> (P) ranges.registers(listing);
-            case MergedListing.OfKeys keys -> (P) MergedListingReader.read(ranges, keys);
-            case MergedListing.OfRegisters keys -> (P) MergedListingReader.read(ranges, keys);
+            case Listing.Merged.OfKeys keys -> (P) MergedListingReader.read(ranges, keys);
+            case Listing.Merged.OfRegisters keys -> (P) MergedListingReader.read(ranges, keys);
             case RangeScan.OfRecords range -> (P) ranges.records(range);
             case RangeScan.OfRegisters range -> (P) ranges.registers(range);
             default -> readTablePage(scan, onCorruptHint);

@@ -2,8 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.storage.Listing;
-import coterie.storage.MergedListing;
-import coterie.storage.MergedListing.Pages;
+import coterie.storage.Listing.Merged.Pages;
 import coterie.storage.Page;
 import coterie.storage.RangeEntry;
 import coterie.storage.RegisterListing;
@@ -19,7 +18,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a {@link MergedListing}. It finds each partition's next key in the index, and repeatedly
+ * Reads a {@link Listing.Merged}. It finds each partition's next key in the index, and repeatedly
  * reads a short page of the partition whose next key is the smallest, until enough keys precede all
  * that is unread.
  *
@@ -87,7 +86,7 @@ final class MergedListingReader<E> {
         this.missingKeys = limit;
     }
 
-    static Pages<byte[]> read(RangeReader ranges, MergedListing.OfKeys scan) {
+    static Pages<byte[]> read(RangeReader ranges, Listing.Merged.OfKeys scan) {
         Source<byte[]> source =
                 new Source<>(
                         ShardTable.LISTING,
@@ -98,7 +97,7 @@ final class MergedListingReader<E> {
         return new MergedListingReader<>(ranges, source, scan.limit()).read(scan.partitions());
     }
 
-    static MergedListing.RegisterPages read(RangeReader ranges, MergedListing.OfRegisters scan) {
+    static Listing.Merged.RegisterPages read(RangeReader ranges, Listing.Merged.OfRegisters scan) {
         List<Listing> listings = scan.partitions().stream().map(RegisterListing::keys).toList();
         List<RegisterRow> partitionRows =
                 ranges.partitionRows(listings.stream().map(Listing::partition).toList());
@@ -116,7 +115,7 @@ final class MergedListingReader<E> {
                         entry -> entry.key().bytes(),
                         entry -> entry instanceof RangeEntry.Stored,
                         BYTES_BESIDE_STRONG_KEY);
-        return new MergedListing.RegisterPages(
+        return new Listing.Merged.RegisterPages(
                 partitionRows,
                 new MergedListingReader<>(ranges, source, scan.limit()).read(listings));
     }

@@ -12,7 +12,6 @@ import coterie.storage.HintLookup;
 import coterie.storage.HintScan;
 import coterie.storage.KeyRange;
 import coterie.storage.Listing;
-import coterie.storage.MergedListing;
 import coterie.storage.Page;
 import coterie.storage.PurgeLookup;
 import coterie.storage.RangeScan;
@@ -168,7 +167,7 @@ final class PageReader {
                             RangeScan<?> _,
                             Listing _,
                             RegisterListing _,
-                            MergedListing<?> _,
+                            Listing.Merged<?> _,
                             ScrubScan _ ->
                             throw new IllegalArgumentException(
                                     "this scan takes its own snapshots, so BackgroundReader must run it");

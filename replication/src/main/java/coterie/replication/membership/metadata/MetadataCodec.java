@@ -265,11 +265,7 @@ public final class MetadataCodec {
             }
             case Command.Cancel _ -> out.u8(CANCEL);
             case Command.OnBucket onBucket -> putBucketCommand(out, onBucket);
-            case Command.Dropped dropped -> {
-                out.u8(DROPPED);
-                out.text(dropped.member().value());
-                MembershipCodec.put(out, dropped.since());
-            }
+            case Command.Dropped dropped -> put(out, dropped);
             case Command.Relocate relocate -> {
                 out.u8(RELOCATE);
                 out.text(relocate.member().value());
@@ -494,6 +490,12 @@ public final class MetadataCodec {
         out.u64(set.directory());
         out.u64(set.replaces());
         out.u64(set.atMillis());
+    }
+
+    private static void put(Output out, Command.Dropped dropped) {
+        out.u8(DROPPED);
+        out.text(dropped.member().value());
+        MembershipCodec.put(out, dropped.since());
     }
 
     private static void put(Output out, Command.SetLease set) {

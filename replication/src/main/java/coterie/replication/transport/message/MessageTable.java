@@ -7,6 +7,7 @@ import coterie.replication.transport.message.NodeMessage.HealthMessage.HealthRep
 import coterie.replication.transport.message.NodeMessage.HealthMessage.StopAcknowledged;
 import coterie.replication.transport.message.PeerReply.Ack;
 import coterie.replication.transport.message.PeerReply.Stored;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.RegisterReply.AcceptorResponse;
 import coterie.replication.transport.message.RegisterRequest.AcceptorCall;
 import coterie.replication.transport.message.RegisterRequest.ListRegisters;

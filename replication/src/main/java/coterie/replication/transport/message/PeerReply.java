@@ -3,6 +3,9 @@ package coterie.replication.transport.message;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.RegisterCodec;
+import coterie.replication.transport.message.RegisterReply.Listed;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
@@ -31,7 +34,7 @@ public sealed interface PeerReply extends Message
                 PeerReply.HintDelivered,
                 PeerReply.ForwardReply,
                 PeerReply.Keys,
-                ListPartitions.Pages,
+                PeerRequest.ListPartitions.Pages,
                 PeerReply.RangePage,
                 PeerReply.Ack,
                 PeerReply.ReportReply,
@@ -516,6 +519,80 @@ public sealed interface PeerReply extends Message
 
         static Copied decode(long id, Epoch epoch, Input in) throws MalformedException {
             return new Copied(id, epoch, in.u8() + 1, (in.u8() & 1) != 0);
+        }
+    }
+
+    /**
+     * The next keys of one partition on a replica, in byte order, or the reason why it lists none.
+     *
+     * @param entries among all replicas' entries for a key, the highest ballot decides whether it
+     *     exists. Ordinary keys have no ballots
+     * @param resumeAfter the key after which the next page begins, or null at the end of the
+     *     partition
+     * @param isVerified false if the replica may have lost writes
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record PartitionPage(
+            List<Listed.Entry> entries,
+            byte @Nullable [] resumeAfter,
+            boolean isVerified,
+            @Nullable Reason rejection) {
+
+        private static final int VERIFIED = 1;
+        private static final int REJECTED = 2;
+        private static final int PRESENT = 1;
+        private static final int WITH_BALLOT = 2;
+        private static final int MIN_ENTRY_BYTES = 2;
+
+        public static PartitionPage rejected(Reason reason) {
+            return new PartitionPage(List.of(), null, false, reason);
+        }
+
+        public static PartitionPage ofOrdinaryKeys(
+                List<byte[]> keys, byte @Nullable [] resumeAfter, boolean isVerified) {
+            List<Listed.Entry> entries = new ArrayList<>(keys.size());
+            for (byte[] key : keys) {
+                entries.add(new Listed.Entry(key, Ballot.NONE, true));
+            }
+            return new PartitionPage(entries, resumeAfter, isVerified, null);
+        }
+
+        void encode(Output out, RepeatedKeys positions) {
+            out.u8((isVerified ? VERIFIED : 0) | (rejection != null ? REJECTED : 0));
+            if (rejection != null) {
+                out.u8(rejection.ordinal());
+                return;
+            }
+            positions.put(out, resumeAfter);
+            out.varint(entries.size());
+            for (Listed.Entry entry : entries) {
+                boolean hasBallot = !entry.ballot().equals(Ballot.NONE);
+                MessageFields.putBytes(out, entry.key());
+                out.u8((entry.isPresent() ? PRESENT : 0) | (hasBallot ? WITH_BALLOT : 0));
+                if (hasBallot) {
+                    RegisterCodec.encode(out, entry.ballot());
+                }
+            }
+        }
+
+        static PartitionPage decode(Input in, RepeatedKeys positions) throws MalformedException {
+            int flags = in.u8();
+            if ((flags & REJECTED) != 0) {
+                return rejected(Reason.of(in.u8()));
+            }
+            byte[] resumeAfter = positions.read(in);
+            int count = in.count(MIN_ENTRY_BYTES);
+            List<Listed.Entry> entries = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                byte[] key = MessageFields.readBytes(in);
+                int entryFlags = in.u8();
+                Ballot ballot =
+                        (entryFlags & WITH_BALLOT) != 0
+                                ? RegisterCodec.decodeBallot(in)
+                                : Ballot.NONE;
+                entries.add(new Listed.Entry(key, ballot, (entryFlags & PRESENT) != 0));
+            }
+            return new PartitionPage(entries, resumeAfter, (flags & VERIFIED) != 0, null);
         }
     }
 }

@@ -17,6 +17,8 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.paxos.PaxosExamples;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.Version;
+import coterie.replication.transport.message.PeerReply.PartitionPage;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.replication.transport.message.RollbackMessage.PurgeReport;

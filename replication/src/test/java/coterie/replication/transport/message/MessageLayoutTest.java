@@ -19,6 +19,8 @@ import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.transport.message.NodeMessage.ClockMessage;
 import coterie.replication.transport.message.NodeMessage.HealthMessage;
+import coterie.replication.transport.message.PeerReply.PartitionPage;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.replication.transport.message.RollbackMessage.PurgeReport;
