@@ -9,6 +9,7 @@ import coterie.ring.Key;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.storage.RecordLookup;
+import coterie.storage.StoredRecord;
 import coterie.storage.version.Siblings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -259,7 +260,7 @@ final class HealingPhase {
 
     private List<RecordLookup> replicaRecords(Key key) {
         List<RecordLookup> lookups = new ArrayList<>();
-        int n = cluster.minPartitionOwnerCount();
+        int n = Math.min(cluster.minPartitionOwnerCount(), StoredRecord.MAX_REPLICA_COUNT);
         for (NodeId node :
                 cluster.ring().preferenceList(cluster.partitioner().of(key), n).primaries()) {
             lookups.add(cluster.machine(node).durableRecord(key));

@@ -185,12 +185,18 @@ final class RingChangeScript {
 
     /** Writes every key through the node, with a strict quorum and W = N. */
     void writeKeysToAllReplicas(Machine entryNode, int n) {
+        write(
+                entryNode,
+                cluster.scenario().keys(),
+                RequestedQuorum.strict(n, ReplicaCount.Symbolic.ALL));
+    }
+
+    void write(Machine entryNode, List<Key> keys, RequestedQuorum quorum) {
         SimulatedProcess process = entryNode.process();
         if (process == null) {
             return;
         }
-        for (Key key : cluster.scenario().keys()) {
-            RequestedQuorum quorum = RequestedQuorum.strict(n, ReplicaCount.Symbolic.ALL);
+        for (Key key : keys) {
             Value value = NamedValues.create("d-" + writeCount++, 24);
             ResponseChecker.PendingWrite pendingWrite =
                     checker.beginWrite(
@@ -218,12 +224,18 @@ final class RingChangeScript {
 
     /** Reads every key through the node, with a strict quorum and R = 1. */
     void readKeysFromOneReplica(Machine entryNode, int n) {
+        read(
+                entryNode,
+                cluster.scenario().keys(),
+                RequestedQuorum.strict(n, ReplicaCount.Symbolic.ONE));
+    }
+
+    void read(Machine entryNode, List<Key> keys, RequestedQuorum quorum) {
         SimulatedProcess process = entryNode.process();
         if (process == null) {
             return;
         }
-        for (Key key : cluster.scenario().keys()) {
-            RequestedQuorum quorum = RequestedQuorum.strict(n, ReplicaCount.Symbolic.ONE);
+        for (Key key : keys) {
             ResponseChecker.PendingRead pendingRead =
                     checker.beginRead(
                             process, key, quorum, null, REQUEST_TIMEOUT_NANOS, "the test script");

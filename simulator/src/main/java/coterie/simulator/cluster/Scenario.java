@@ -310,18 +310,18 @@ public record Scenario(
                 fault);
     }
 
-    /** Returns a copy with another number of members, which have one or two shards. */
-    Scenario withMembers(int members) {
-        return withRing(ring(members, FIXED_PARTITIONS, new SplittableRandom(seed)));
+    /** Returns a copy with other numbers of members and keys. */
+    Scenario withSize(int members, int keyCount) {
+        return with(ring(members, FIXED_PARTITIONS, new SplittableRandom(seed)), keys(keyCount));
     }
 
-    /** Returns a copy with this ring. Every other member has two shards. */
-    Scenario withRing(Ring newRing) {
+    /** Returns a copy with this ring and these keys. Every other member has two shards. */
+    Scenario with(Ring newRing, List<Key> newKeys) {
         return new Scenario(
                 seed,
                 newRing,
                 IntStream.range(0, newRing.members().size()).mapToObj(i -> 1 + i % 2).toList(),
-                keys,
+                newKeys,
                 clients,
                 requests,
                 thinkTimeNanos,

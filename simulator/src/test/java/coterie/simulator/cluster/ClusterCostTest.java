@@ -133,7 +133,7 @@ class ClusterCostTest implements Interceptor {
     private Costs measure(int nodes, int partitions) {
         SplittableRandom random = new SplittableRandom(1);
         Scenario base = SickNodeCheck.scenario(1, nodes, LatencyModel.STEADY, PlantedFault.NONE);
-        Scenario scenario = base.withRing(Ring.initial(base.ring().members(), partitions));
+        Scenario scenario = base.with(Ring.initial(base.ring().members(), partitions), List.of());
         cluster = SickNodeCheck.startCluster(scenario, random, this);
         load = new SteadyLoad(cluster, random, cluster::processes);
         load.initializeStrongKeys();

@@ -1,19 +1,26 @@
 package coterie.simulator.cluster;
 
+import static coterie.replication.api.ReplicaCount.Symbolic.ALL;
+import static coterie.replication.api.ReplicaCount.Symbolic.ONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.Seeds;
+import coterie.ring.Key;
+import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
+import coterie.ring.Ring;
+import coterie.ring.RingChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -24,11 +31,83 @@ import org.junit.jupiter.api.Test;
 class SkippedMemberSimulationTest {
 
     private static final int CHANGES = 3;
+    private static final List<Integer> LARGE_N = List.of(4, 5, 6);
+
+    /** So many that the clients leave some alone. A write with N = 9 reaches nearly every node. */
+    private static final int KEYS = 60;
+
+    private static List<Key> keysWith(RingChangeScript script, int n) {
+        List<Key> keys = script.cluster().scenario().keys();
+        return IntStream.range(0, KEYS)
+                .filter(i -> LARGE_N.get(i % LARGE_N.size()) == n)
+                .mapToObj(keys::get)
+                .toList();
+    }
+
+    /** The member has the only copy of some writes, and is no longer among their replicas. */
+    @Test
+    void joinEndsWithoutAMemberAndNoStrictReadMissesItsWrites() {
+        Scenario scenario = Scenario.forScript(1, 0, 0, PlantedFault.NONE).withSize(9, 16);
+        RingChange join = new RingChange.Join(Member.of(new NodeId("m1")));
+        Ring before = scenario.ring();
+        Ring after = join.appliedTo(before);
+        List<NodeId> optional = new ArrayList<>(scenario.nodes());
+        optional.removeAll(MissedChanges.primariesOfMovedPartitions(before, after, 3));
+        NodeId member = optional.getLast();
+        List<Key> keys =
+                scenario.keys().stream()
+                        .filter(key -> position(before, key, member) < position(after, key, member))
+                        .toList();
+        List<Membership> whileDown = new ArrayList<>();
+
+        Simulation.Result result =
+                Simulation.run(
+                        scenario,
+                        (_, _, _) -> {},
+                        script -> {
+                            Machine machine = script.cluster().machine(member);
+                            script.after(5_000, () -> writeAlone(script, machine, keys, before));
+                            script.crashAndRestart(machine, 5_200, 25_000);
+                            script.after(6_000, () -> script.join("m1"));
+                            Command skip = new Command.ContinueWithout(join, Set.of(member));
+                            script.after(12_000, () -> script.propose("n1", skip));
+                            script.after(
+                                    25_000,
+                                    () -> {
+                                        whileDown.add(script.membership());
+                                        for (Key key : keys) {
+                                            int n = position(before, key, member) + 1;
+                                            script.read(
+                                                    script.machine("n1"),
+                                                    List.of(key),
+                                                    RequestedQuorum.strict(n, ALL));
+                                        }
+                                    });
+                        });
+
+        assertThat(keys).isNotEmpty();
+        assertThat(whileDown.getFirst().ring().members()).hasSize(10);
+        assertThat(result.violations()).isEmpty();
+        assertThat(result.membership().missedChanges()).isEqualTo(MissedChanges.NONE);
+    }
+
+    private static int position(Ring ring, Key key, NodeId member) {
+        return ring.replicas(ring.partitioner().of(key)).position(member);
+    }
+
+    private static void writeAlone(
+            RingChangeScript script, Machine machine, List<Key> keys, Ring ring) {
+        script.isolate(List.of(machine), 500);
+        for (Key key : keys) {
+            int n = position(ring, key, machine.id()) + 1;
+            script.write(machine, List.of(key), RequestedQuorum.strict(n, ONE));
+        }
+    }
 
     @Test
     @Tag("ci")
     void changesWithoutSomeMembersViolateNoRule() {
-        run(new Seeds(1, 3));
+        run(new Seeds(1, 2));
     }
 
     @Test
@@ -44,18 +123,20 @@ class SkippedMemberSimulationTest {
             SplittableRandom random = new SplittableRandom(seed);
             Scenario scenario =
                     Scenario.withRingChanges(seed, CHANGES, PlantedFault.NONE)
-                            .withMembers(random.nextInt(8, 12))
+                            .withSize(random.nextInt(8, 12), KEYS)
                             .atLeast(ClusterVersion.V0_9);
 
             Simulation.Result result =
                     Simulation.run(
                             scenario,
                             (_, _, _) -> {},
-                            script ->
-                                    script.atEachEpoch(membership -> {
-                                        skipped.addAll(membership.missedChanges().skipped());
-                                        script.after(1, () -> onEpoch(script, random));
-                                    }));
+                            script -> {
+                                script.after(500, () -> writeWithLargeN(script));
+                                script.atEachEpoch(membership -> {
+                                    skipped.addAll(membership.missedChanges().skipped());
+                                    script.after(1, () -> onEpoch(script, random));
+                                });
+                            });
 
             assertThat(result.violations()).as("seed %d", seed).isEmpty();
             assertThat(result.membership().missedChanges())
@@ -65,49 +146,67 @@ class SkippedMemberSimulationTest {
         assertThat(skipped).isNotEmpty();
     }
 
+    private static void writeWithLargeN(RingChangeScript script) {
+        for (SimulatedProcess process :
+                script.cluster().servingProcesses().stream().limit(1).toList()) {
+            Machine entry = script.cluster().machine(process.self());
+            LARGE_N.stream()
+                    .filter(n -> n <= script.cluster().minPartitionOwnerCount())
+                    .forEach(n ->
+                            script.write(
+                                    entry, keysWith(script, n), RequestedQuorum.strict(n, ALL)));
+        }
+    }
+
     private static void onEpoch(RingChangeScript script, SplittableRandom random) {
         ClusterMetadata metadata = script.cluster().metadataChecker().latestMetadata();
         Membership membership = metadata.membership();
         PendingRingChange change = membership.pendingChange();
         List<SimulatedProcess> serving = script.cluster().servingProcesses();
-        if (change == null
-                || change.step() != PendingRingChange.Step.BEGIN
-                || membership.missedChanges().skipped().size() > 1
-                || script.cluster().isHealing()
-                || serving.isEmpty()) {
+        if (script.cluster().isHealing() || serving.isEmpty()) {
             return;
         }
+        if (change == null) {
+            writeWithLargeN(script);
+            return;
+        }
+        Set<NodeId> skipped = membership.missedChanges().skipped();
         List<NodeId> optional = new ArrayList<>(membership.states().keySet());
         optional.removeAll(membership.membersNeededByChange(metadata.largestConfiguredN()));
-        optional.removeAll(membership.missedChanges().skipped());
-        if (optional.isEmpty()
-                || (!membership.missedChanges().skipped().isEmpty() && random.nextBoolean())) {
-            return;
+        optional.removeAll(skipped);
+        int wanted = random.nextInt(1, 3);
+        if (change.step() == PendingRingChange.Step.BEGIN
+                && !optional.isEmpty()
+                && skipped.size() < wanted) {
+            NodeId member = optional.get(random.nextInt(optional.size()));
+            crashAndReturn(script, script.cluster().machine(member), random);
+            script.propose(
+                    serving.get(random.nextInt(serving.size())).self().value(),
+                    new Command.ContinueWithout(change.change(), Set.of(member)));
         }
-        Machine machine = script.cluster().machine(optional.get(random.nextInt(optional.size())));
-        Machine entry =
-                script.cluster().machine(serving.get(random.nextInt(serving.size())).self());
-        int n = Math.min(script.cluster().minPartitionOwnerCount(), random.nextInt(4, 10));
-        long downMillis = random.nextLong(2_000, 12_000);
-        script.writeKeysToAllReplicas(entry, n);
+    }
+
+    /** The member reads from itself as soon as it can, and may crash again while it catches up. */
+    private static void crashAndReturn(
+            RingChangeScript script, Machine machine, SplittableRandom random) {
+        long downMillis = random.nextLong(2_000, 20_000);
         script.crashAndRestart(machine, random.nextLong(50), downMillis);
-        script.propose(
-                entry.id().value(),
-                new Command.ContinueWithout(change.change(), Set.of(machine.id())));
-        for (long millis = 100; millis < 3_000; millis *= 2) {
-            script.after(downMillis + millis, () -> readFromItself(script, machine, n));
+        for (long millis = 100; millis < 4_000; millis *= 2) {
+            script.after(downMillis + millis, () -> readWithLargeN(script, machine));
         }
         if (random.nextBoolean()) {
             script.crashAndRestart(machine, downMillis + random.nextLong(100, 2_000), 100);
         }
     }
 
-    private static void readFromItself(RingChangeScript script, Machine machine, int n) {
-        SimulatedProcess process = machine.process();
-        if (process != null
-                && script.cluster().servingProcesses().contains(process)
-                && n <= script.cluster().minPartitionOwnerCount()) {
-            script.readKeysFromOneReplica(machine, n);
+    private static void readWithLargeN(RingChangeScript script, Machine machine) {
+        if (script.cluster().servingProcesses().stream()
+                .anyMatch(process -> process.self().equals(machine.id()))) {
+            LARGE_N.stream()
+                    .filter(n -> n <= script.cluster().minPartitionOwnerCount())
+                    .forEach(n ->
+                            script.read(
+                                    machine, keysWith(script, n), RequestedQuorum.strict(n, ONE)));
         }
     }
 }
