@@ -31,6 +31,8 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,7 +101,7 @@ class ColdDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"500, 1000", "5000, 1000", "20000, 100", "300, 3000", "3000, 3000", "300, 30000"})
+    @CsvSource({"500, 1000", "300, 3000", "300, 30000"})
     void backupLoadsAhead(int keys, int valueBytes) throws IOException {
         load(keys, valueBytes);
         ColdDisk disk = evict();
@@ -114,7 +116,7 @@ class ColdDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {500, 5_000})
+    @ValueSource(ints = 500)
     void scanInShortStepsKeepsItsSpeed(int keys) {
         load(keys, 1_000);
         ColdDisk disk = evict();
@@ -134,7 +136,7 @@ class ColdDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {500, 5_000})
+    @ValueSource(ints = 500)
     void scrubLoadsAhead(int keys) {
         load(keys, 1_000);
         ColdDisk disk = evict();
@@ -148,7 +150,7 @@ class ColdDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {500, 5_000})
+    @ValueSource(ints = 500)
     void compactionLoadsAhead(int keys) throws IOException {
         load(keys, 1_000);
         ColdDisk disk = evict();
@@ -226,7 +228,7 @@ class ColdDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2000, new", "20000, new", "20000, k"})
+    @CsvSource("2000, new")
     void writesAndTheirFlushLoadTheirPagesTogether(int keys, String prefix) {
         load(keys, 1_000);
 
@@ -241,7 +243,7 @@ class ColdDataTest {
 
     /** Few blocks of checksums are exactly full, so most need several new keys to split. */
     @ParameterizedTest
-    @ValueSource(ints = {2_000, 20_000})
+    @ValueSource(ints = 2_000)
     void flushLoadsThePagesForSplitsOfChecksumBlocksTogether(int keys) {
         load(keys, 1_000);
         write(keys / 10, i -> LmdbTestStore.key("new" + i), 1_000);
@@ -256,7 +258,7 @@ class ColdDataTest {
      * A full checkpoint of the Merkle trees does this to the previous one, while writes may wait.
      */
     @ParameterizedTest
-    @ValueSource(ints = {200, 2_000})
+    @ValueSource(ints = 200)
     void clearingATableOfLargeRowsLoadsAhead(int rows, @TempDir Path other) throws IOException {
         try (LmdbTables tables = LmdbTables.open(other, StorageSettings.defaults(1))) {
             tables.commit(transaction -> {
@@ -316,7 +318,7 @@ class ColdDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1000, new, false", "10000, new, false", "10000, old, false", "10000, old, true"})
+    @CsvSource("1000, new, false")
     void updatesOfStrongKeysLoadTheirPagesTogether(int keys, String suffix, boolean removes) {
         updateRegisters(keys, "old", false);
         store.flush();
@@ -335,7 +337,7 @@ class ColdDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1_000, 10_000})
+    @ValueSource(ints = 1_000)
     void feedIsBuiltAndKeptWithoutAWaitForEachKey(int keys) {
         write(keys, i -> scattered("", i), 1_000);
         store.flush();
@@ -351,7 +353,7 @@ class ColdDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"50, false", "500, false", "500, true"})
+    @CsvSource("50, false")
     void shortRangeReadsOfManyClientsLoadTheirPagesTogether(int collections, boolean reverse) {
         IntFunction<Key> keys =
                 i ->
@@ -381,5 +383,65 @@ class ColdDataTest {
         assertThat(disk.pagesRead())
                 .as("far less than the whole collections")
                 .isLessThan(6 * collections);
+    }
+
+    /** The same bounds with more data, where a wait for each row would far exceed them. */
+    @Nested
+    @Tag("ci")
+    class LargeStores {
+
+        @ParameterizedTest
+        @CsvSource({"5000, 1000", "20000, 100", "3000, 3000"})
+        void backup(int keys, int valueBytes) throws IOException {
+            backupLoadsAhead(keys, valueBytes);
+        }
+
+        @Test
+        void scan() {
+            scanInShortStepsKeepsItsSpeed(5_000);
+        }
+
+        @Test
+        void scrub() {
+            scrubLoadsAhead(5_000);
+        }
+
+        @Test
+        void compaction() throws IOException {
+            compactionLoadsAhead(5_000);
+        }
+
+        @ParameterizedTest
+        @ValueSource(strings = {"new", "k"})
+        void writesAndTheirFlush(String prefix) {
+            writesAndTheirFlushLoadTheirPagesTogether(20_000, prefix);
+        }
+
+        @Test
+        void splitsOfChecksumBlocks() {
+            flushLoadsThePagesForSplitsOfChecksumBlocksTogether(20_000);
+        }
+
+        @Test
+        void clearingATable(@TempDir Path other) throws IOException {
+            clearingATableOfLargeRowsLoadsAhead(2_000, other);
+        }
+
+        @ParameterizedTest
+        @CsvSource({"new, false", "old, false", "old, true"})
+        void updatesOfStrongKeys(String suffix, boolean removes) {
+            updatesOfStrongKeysLoadTheirPagesTogether(10_000, suffix, removes);
+        }
+
+        @Test
+        void feed() {
+            feedIsBuiltAndKeptWithoutAWaitForEachKey(10_000);
+        }
+
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void shortRangeReadsOfManyClients(boolean reverse) {
+            shortRangeReadsOfManyClientsLoadTheirPagesTogether(500, reverse);
+        }
     }
 }
