@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       arguments:
-        description: Arguments for .ci/run
+        description: Arguments for .ci/run. Without any, all of its jobs run at once.
         type: string
         default: ''
 
@@ -20,6 +20,12 @@ concurrency:
 
 jobs:
   verify:
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments: >-
+          ${{ fromJSON(inputs.arguments && format('[{0}]', toJSON(inputs.arguments))
+          || '["job default", "job modules", "job cli-clients", "job cli-clusters", "job cli-rest"]') }}
     runs-on: ubuntu-latest
     timeout-minutes: 90
     # .ci/run installs Debian's packages as root. Tests kill processes, which init reaps, and Chromium needs /dev/shm.
@@ -29,7 +35,7 @@ jobs:
       options: --init --shm-size=1g --cap-add=SYS_ADMIN --security-opt=apparmor=unconfined
     env:
       LANG: C.UTF-8
-      ARGUMENTS: ${{ inputs.arguments }}
+      ARGUMENTS: ${{ matrix.arguments }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -63,5 +69,5 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: test reports ${{ inputs.arguments }} (attempt ${{ github.run_attempt }})
+          name: test reports ${{ matrix.arguments }} (attempt ${{ github.run_attempt }})
           path: '*/target/surefire-reports'
