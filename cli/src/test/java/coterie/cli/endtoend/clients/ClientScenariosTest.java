@@ -484,7 +484,7 @@ class ClientScenariosTest {
                 .hasContent(
                         """
                         counted
-                        revoked
+                        deleted
                         unknown: repeat with the same id
                         partial: repeat later
                         not counted: forbidden

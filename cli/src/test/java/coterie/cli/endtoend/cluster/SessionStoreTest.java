@@ -49,7 +49,7 @@ class SessionStoreTest {
     private static final int TRIAL_SESSIONS = 5_000;
     private static final double WRITES_PER_SESSION = 1.5;
 
-    /** The least that a tombstone takes; see docs/sizing.md. */
+    /** The least that a tombstone takes, without the unused space in its page. */
     private static final int TOMBSTONE_BYTES = 340;
 
     @TempDir private Path directory;
