@@ -16,12 +16,6 @@
         <!-- This module's tests belong to the CI tier, even without its tag. -->
         <maven.test.skip>${default.tier}</maven.test.skip>
         <groups/>
-        <!-- So the default tier needs no packages. -->
-        <cyclonedx.skip>${default.tier}</cyclonedx.skip>
-        <license.skipAddThirdParty>${default.tier}</license.skipAddThirdParty>
-        <exec.skip>${default.tier}</exec.skip>
-        <assembly.skipAssembly>${default.tier}</assembly.skipAssembly>
-        <jdeb.skip>${default.tier}</jdeb.skip>
         <maven.install.skip>true</maven.install.skip>
         <maven.deploy.skip>true</maven.deploy.skip>
     </properties>
