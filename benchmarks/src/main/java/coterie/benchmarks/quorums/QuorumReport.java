@@ -177,6 +177,7 @@ record QuorumReport(QuorumResults results) {
                 "What R and W trade: latency against stale reads",
                 List.of(
                         "Median latency, and reads that miss a write acknowledged just before.",
+                        "The times are those of calls inside one JVM, without HTTP.",
                         "Strict quorums. Shorter is better. Whiskers are 95% confidence intervals."),
                 settings.stream().map(QuorumReport::label).toList(),
                 List.of("read, ms", "write, ms", "stale, %"),
