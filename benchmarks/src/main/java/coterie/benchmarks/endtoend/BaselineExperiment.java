@@ -42,7 +42,7 @@ final class BaselineExperiment {
                 List<VariantSummary> measured =
                         testbed.measureCompiled(pair.getFirst().name(), pair);
                 rows.addAll(measured);
-                notes.add(StoreComparison.pairedRatios(measured.getFirst(), measured.getLast()));
+                notes.add(measured.getFirst().pairedRatiosTo(measured.getLast()));
                 if (i == 0) {
                     rows.addAll(measureAtPartialLoad(pair, rows.getFirst().perSecond()));
                 }

@@ -3,7 +3,6 @@ package coterie.benchmarks.endtoend;
 import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
 
-import coterie.benchmarks.harness.PairedRatio;
 import coterie.benchmarks.load.ConsistencySettings;
 import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
@@ -97,7 +96,9 @@ final class StoreComparison {
             throws IOException, InterruptedException {
         List<ExperimentResult> sections = new ArrayList<>();
         if (parts.contains(Part.writes)) {
-            sections.add(compare("writes", "Only writes", storesAndStrongKeys(Mix.W)));
+            List<Testbed.Case> withOverwrites = storesAndStrongKeys(Mix.W);
+            withOverwrites.add(1, overwritesCase());
+            sections.add(compare("writes", "Only writes", withOverwrites));
         }
         if (parts.contains(Part.mixed)) {
             List<Testbed.Case> withDefaults = storesAndStrongKeys(Mix.A);
@@ -152,6 +153,13 @@ final class StoreComparison {
 
     private Testbed.Case defaultsCase() {
         return siblingsCase.with(testbed.closedLoop("Coterie, default settings", Mix.A, 2, 2));
+    }
+
+    /** Like the other stores' writes, these need no context, so Coterie must first read the key. */
+    private Testbed.Case overwritesCase() {
+        Variant writes = testbed.closedLoop("Coterie, overwrites", Mix.W, 2, 2);
+        return siblingsCase.with(
+                writes.with(writes.quorums().with(ConsistencySettings.Setting.overwrite, "true")));
     }
 
     /** Loads and warms up the strong keys on first use. */
@@ -241,20 +249,11 @@ final class StoreComparison {
             for (VariantSummary other : rows.subList(i + 1, rows.size())) {
                 ratios.add(
                         rows.get(i).name().startsWith(COTERIE_LABEL)
-                                ? pairedRatios(rows.get(i), other)
-                                : pairedRatios(other, rows.get(i)));
+                                ? rows.get(i).pairedRatiosTo(other)
+                                : other.pairedRatiosTo(rows.get(i)));
             }
         }
         return new ExperimentResult(name, title, ratios, rows);
-    }
-
-    static String pairedRatios(VariantSummary row, VariantSummary baseline) {
-        return format(
-                "paired rounds, %s ÷ %s: throughput %s, CPU time %s",
-                row.name(),
-                baseline.name(),
-                PairedRatio.describe(row.results(), baseline.results(), RunResult::throughput),
-                PairedRatio.describe(row.results(), baseline.results(), RunResult::serverMicros));
     }
 
     private ExperimentResult measureTailLatency() throws IOException, InterruptedException {

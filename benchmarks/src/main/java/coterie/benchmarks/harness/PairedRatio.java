@@ -9,7 +9,8 @@ import java.util.stream.IntStream;
 
 /** Compares two cases within each round, which cancels a drift in the machine's speed. */
 public final class PairedRatio {
-    private static final int MIN_ROUNDS = 3;
+    /** Fewer rounds say nothing about the spread. */
+    public static final int MIN_ROUNDS = 3;
 
     private PairedRatio() {}
 

@@ -22,6 +22,8 @@ public record ConsistencySettings(Map<Setting, String> values, boolean isStrong)
         w("Coterie-W", false, true),
         /** Strict or sloppy. */
         quorum("Coterie-Quorum", true, true),
+        /** Whether a write replaces the stored values, instead of sending a context. */
+        overwrite("Coterie-Overwrite", false, true),
         /** The node's timeout for a request, in milliseconds. */
         timeoutMs("Coterie-Timeout-Ms", true, true);
 

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.benchmarks.charts.BarChart;
 import coterie.benchmarks.charts.BarSeries;
 import coterie.benchmarks.charts.Chart;
+import coterie.benchmarks.harness.PairedRatio;
 import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.load.ClientOperation.Kind;
 import java.io.PrintWriter;
@@ -93,6 +94,7 @@ public final class LoadReport {
         latencies.printText(
                 byKind(summaries).filter(row -> hasOperations(row.source(), row.kind())).toList(),
                 out);
+        printPairedRatios("", out);
         summaries.forEach(row -> row.printFailures("", out));
     }
 
@@ -110,7 +112,20 @@ public final class LoadReport {
                 .column("read p50, p99, p99.9 ms", row -> latencies(row, Kind.READ))
                 .column("write p50, p99, p99.9 ms", row -> latencies(row, Kind.WRITE))
                 .printMarkdown(summaries, out);
+        printPairedRatios("- ", out);
         summaries.forEach(row -> row.printFailures("- ", out));
+    }
+
+    private void printPairedRatios(String prefix, PrintWriter out) {
+        VariantSummary first = summaries.getFirst();
+        int rounds = first.results().size();
+        // A variant that was named twice has two runs in each round, and so has no pairs.
+        List<VariantSummary> others =
+                summaries.stream().skip(1).filter(row -> row.results().size() == rounds).toList();
+        if (rounds >= PairedRatio.MIN_ROUNDS && !others.isEmpty()) {
+            out.println();
+            others.forEach(row -> out.println(prefix + row.pairedRatiosTo(first)));
+        }
     }
 
     /** Prints a line for each run and kind of operation. */

@@ -27,6 +27,7 @@ final class RequestEncoder {
     private final byte[] writeEnd;
     private final PayloadGenerator values;
     private final byte @Nullable [] mapUpdate;
+    private final boolean overwrites;
 
     RequestEncoder(
             Endpoint endpoint,
@@ -46,6 +47,7 @@ final class RequestEncoder {
             PayloadGenerator values,
             @Nullable String mapUpdate) {
         this.mapUpdate = mapUpdate == null ? null : ascii(mapUpdate);
+        overwrites = "true".equals(quorums.values().get(ConsistencySettings.Setting.overwrite));
         String pathPrefix = quorums.isStrong() ? " /v1/strong/" : " /v1/kv/";
         String path = pathPrefix + bucket + "/";
         String versionAndHost = " HTTP/1.1\r\nHost: " + endpoint + "\r\n";
@@ -81,7 +83,7 @@ final class RequestEncoder {
                     request.put(LINE_END).put(mapUpdate);
                     return;
                 }
-                if (operation.context() != null) {
+                if (operation.context() != null && !overwrites) {
                     request.put(CONTEXT).put(ascii(operation.context())).put(LINE_END);
                 }
                 request.put(LINE_END);

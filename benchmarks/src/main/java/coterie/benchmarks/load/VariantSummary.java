@@ -1,6 +1,9 @@
 package coterie.benchmarks.load;
 
+import static coterie.benchmarks.harness.Formats.format;
+
 import coterie.benchmarks.charts.MeasuredValue;
+import coterie.benchmarks.harness.PairedRatio;
 import coterie.benchmarks.harness.Runs;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
@@ -56,6 +59,16 @@ public final class VariantSummary extends Runs<RunResult> {
     /** This variant's throughput divided by another's. */
     public double ratioTo(VariantSummary other) {
         return perSecond() / other.perSecond();
+    }
+
+    /** Describes this variant's throughput and CPU time, divided by another's in each round. */
+    public String pairedRatiosTo(VariantSummary baseline) {
+        return format(
+                "paired rounds, %s ÷ %s: throughput %s, CPU time %s",
+                name,
+                baseline.name(),
+                PairedRatio.describe(results(), baseline.results(), RunResult::throughput),
+                PairedRatio.describe(results(), baseline.results(), RunResult::serverMicros));
     }
 
     /** The median CPU time of all servers per operation; NaN unless every run measured it. */

@@ -45,11 +45,12 @@ class StoreComparisonCommandTest {
                         "Coterie, p99.9 of all requests: ",
                         "| Coterie, siblings kept | ",
                         "| Coterie, batches | ",
+                        "| Coterie, overwrites | ",
                         "| Coterie, strong keys | ")
                 .containsAnyOf("times etcd", "etcd: not installed")
                 .containsAnyOf("times Redis", "Redis: not installed");
         assertThat(Files.readAllLines(directory.resolve("peers.csv")))
-                .filteredOn(line -> line.matches("(mixed,|strong-|batches,).*"))
+                .filteredOn(line -> line.matches("(mixed,|writes,|strong-|batches,).*"))
                 .as("no request fails, and each read finds its value")
                 .anyMatch(line -> line.startsWith("mixed,\"Coterie, strong keys\","))
                 .allMatch(line -> line.endsWith(",\"\""));

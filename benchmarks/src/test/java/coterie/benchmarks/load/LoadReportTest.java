@@ -9,6 +9,8 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -116,6 +118,52 @@ class LoadReportTest {
         assertThat(markdown.toString()).contains("| w=1 | 500 | – | 1.00 |");
         assertThat(document.at("/variants/0/spread").isNull()).isTrue();
         assertThat(VariantSummary.of(List.of(result("failed", 1, 0))).getFirst().spread()).isNaN();
+    }
+
+    @Test
+    void variantsAreComparedWithTheFirstWithinEachRound() {
+        // The machine's speed doubles in each round, which hides r=1 unless the rounds are paired.
+        List<RunResult> results =
+                List.of(
+                        result("r=2", 1, 100),
+                        result("r=1", 1, 120),
+                        result("strict", 1, 90),
+                        result("r=2", 2, 200),
+                        result("r=1", 2, 260),
+                        result("strict", 2, 220),
+                        result("r=2", 3, 400),
+                        result("r=1", 3, 500),
+                        result("strict", 3, 400));
+        StringWriter text = new StringWriter();
+        StringWriter markdown = new StringWriter();
+        StringWriter oneRound = new StringWriter();
+
+        new LoadReport(PLAN, results).print(LoadReport.Format.table, new PrintWriter(text));
+        new LoadReport(PLAN, results).markdown(new PrintWriter(markdown));
+        new LoadReport(PLAN, results.subList(0, 3)).markdown(new PrintWriter(oneRound));
+
+        assertThat(List.of(text.toString(), markdown.toString()))
+                .allSatisfy(report ->
+                        assertThat(report)
+                                .contains(
+                                        "paired rounds, r=1 ÷ r=2: throughput 1.25× (1.20–1.30), CPU time",
+                                        "strict ÷ r=2: throughput within the spread (0.90–1.10)"));
+        assertThat(oneRound.toString()).doesNotContain("paired rounds");
+    }
+
+    @Test
+    void aVariantThatWasNamedTwiceIsNotPaired() {
+        List<RunResult> results =
+                IntStream.rangeClosed(1, 3)
+                        .boxed()
+                        .flatMap(run ->
+                                Stream.of("r=2", "r=1", "r=1").map(name -> result(name, run, 100)))
+                        .toList();
+        StringWriter markdown = new StringWriter();
+
+        new LoadReport(PLAN, results).markdown(new PrintWriter(markdown));
+
+        assertThat(markdown.toString()).contains("| r=1 |").doesNotContain("paired rounds");
     }
 
     private static String print(LoadReport.Format format) {
