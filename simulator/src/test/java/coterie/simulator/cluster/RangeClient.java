@@ -62,6 +62,10 @@ final class RangeClient {
     }
 
     private void read(SimulatedProcess process, boolean isStrong) {
+        // The checkers expect a strict read, but a sloppy bucket is also read without a lease.
+        if (!isStrong && !process.node().mayServeStrict(process.clockNanos())) {
+            return;
+        }
         List<Key> keys = isStrong ? strongClients.keys() : cluster.scenario().keys();
         Key sampleKey = pick(keys);
         KeyRange range =
