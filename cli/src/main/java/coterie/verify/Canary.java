@@ -14,6 +14,7 @@ import coterie.client.StrongBucket;
 import coterie.client.Versioned;
 import coterie.http.keys.MapDocument;
 import coterie.verify.VerificationResults.Guarantee;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -69,9 +70,16 @@ public final class Canary {
     private final List<String> regions = new ArrayList<>();
 
     /** For each region, one chain for each worker, which is used only through that region. */
-    private final List<LocalChain> localChains = new ArrayList<>();
+    private final List<BucketChain> localChains = new ArrayList<>();
 
-    private record LocalChain(ChainChecker chain, Bucket<ChainChecker.Link> bucket) {}
+    /** For each setting that is only recorded, one chain for each worker. */
+    private final List<BucketChain> uncheckedChains = new ArrayList<>();
+
+    private final Map<String, StrictQuorums> uncheckedKeys = new TreeMap<>();
+
+    private record BucketChain(ChainChecker chain, Bucket<ChainChecker.Link> bucket) {}
+
+    private HistoryRecorder history = new HistoryRecorder(OutputStream.nullOutputStream());
 
     private final Map<String, Set<Long>> acknowledgedByKey = new ConcurrentSkipListMap<>();
     private final AtomicLong nextNumber = new AtomicLong();
@@ -146,7 +154,7 @@ public final class Canary {
         }
         Bucket<ChainChecker.Link> localBucket = majorityBucket(regionClient, "local");
         newChains("local-" + region, WORKERS)
-                .forEach(chain -> localChains.add(new LocalChain(chain, localBucket)));
+                .forEach(chain -> localChains.add(new BucketChain(chain, localBucket)));
     }
 
     /**
@@ -163,11 +171,32 @@ public final class Canary {
         }
     }
 
+    /**
+     * Also records the operations on strict, local and strong keys. Call it before the load.
+     *
+     * @param settings distinct quorums for further keys, whose responses are not checked
+     */
+    public void recordHistory(HistoryRecorder recorder, Collection<StrictQuorums> settings) {
+        history = recorder;
+        for (StrictQuorums quorums : settings) {
+            Bucket<ChainChecker.Link> links = linkBucket(quorums.applyTo(client));
+            for (ChainChecker chain : newChains(quorums.setting(), WORKERS)) {
+                uncheckedChains.add(new BucketChain(chain, links));
+                uncheckedKeys.put(chain.key(), quorums);
+            }
+        }
+    }
+
     private Bucket<ChainChecker.Link> majorityBucket(Coterie client, String quorum) {
-        return client.with("Coterie-Quorum", quorum)
-                .with("Coterie-R", "quorum")
-                .with("Coterie-W", "quorum")
-                .bucket(bucket, Codec.json(ChainChecker.Link.class), ChainChecker.Link::newerOf);
+        return linkBucket(
+                client.with("Coterie-Quorum", quorum)
+                        .with("Coterie-R", "quorum")
+                        .with("Coterie-W", "quorum"));
+    }
+
+    private Bucket<ChainChecker.Link> linkBucket(Coterie client) {
+        return client.bucket(
+                bucket, Codec.json(ChainChecker.Link.class), ChainChecker.Link::newerOf);
     }
 
     private Bucket<Set<Long>> numberSetBucket(Coterie client) {
@@ -182,7 +211,7 @@ public final class Canary {
 
     private List<ChainChecker> newChains(String kind, int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> new ChainChecker(runId + "-" + kind + "-" + i))
+                .mapToObj(i -> new ChainChecker(kind, runId + "-" + kind + "-" + i))
                 .toList();
     }
 
@@ -224,13 +253,17 @@ public final class Canary {
             plainClients.get(strictChains.indexOf(ownChain)).step();
             return;
         }
+        if (!uncheckedChains.isEmpty() && random.nextBoolean()) {
+            stepUnchecked(strictChains.indexOf(ownChain), random);
+            return;
+        }
         if (mapChecker != null && random.nextInt(4) == 0) {
             mapChecker.step();
             return;
         }
         if (!localChains.isEmpty() && random.nextInt(3) == 0) {
             int firstOfRegion = random.nextInt(localChains.size() / WORKERS) * WORKERS;
-            LocalChain own = localChains.get(firstOfRegion + strictChains.indexOf(ownChain));
+            BucketChain own = localChains.get(firstOfRegion + strictChains.indexOf(ownChain));
             write(own.chain(), own.bucket());
             return;
         }
@@ -240,6 +273,21 @@ public final class Canary {
             case 2 -> readStrict(strictChains.get(random.nextInt(WORKERS)));
             case 3 -> compareAndSet(strongChains.get(random.nextInt(STRONG_KEYS)));
             default -> readStrong(strongChains.get(random.nextInt(STRONG_KEYS)));
+        }
+    }
+
+    /** Reads any key of a setting, or reads and replaces the worker's own. */
+    private void stepUnchecked(int worker, RandomGenerator random) {
+        int firstOfSetting = random.nextInt(uncheckedChains.size() / WORKERS) * WORKERS;
+        boolean isWrite = random.nextBoolean();
+        BucketChain target =
+                uncheckedChains.get(firstOfSetting + (isWrite ? worker : random.nextInt(WORKERS)));
+        ChainChecker chain = target.chain();
+        Versioned<ChainChecker.Link> read =
+                history.read(chain, () -> target.bucket().get(chain.key()));
+        if (isWrite) {
+            ChainChecker.Link link = chain.beginNextWrite();
+            history.write(chain, link, () -> target.bucket().put(read, link));
         }
     }
 
@@ -265,7 +313,7 @@ public final class Canary {
             ChainChecker chain,
             Function<String, CompletableFuture<Versioned<ChainChecker.Link>>> get) {
         long knownPosition = chain.knownPosition();
-        Versioned<ChainChecker.Link> read = get.apply(chain.key()).join();
+        Versioned<ChainChecker.Link> read = history.read(chain, () -> get.apply(chain.key()));
         results.recordCheck(
                 guarantee,
                 chain.checkRead(knownPosition, read.value().orElse(ChainChecker.Link.NONE)));
@@ -276,7 +324,7 @@ public final class Canary {
         Versioned<ChainChecker.Link> read = read(Guarantee.NO_STALE_READS, chain, links::get);
         long knownPosition = chain.knownPosition();
         ChainChecker.Link link = chain.beginNextWrite();
-        links.put(read, link).join();
+        history.write(chain, link, () -> links.put(read, link));
         results.recordCheck(
                 Guarantee.NO_STALE_READS, chain.checkAcknowledgedWrite(knownPosition, link));
     }
@@ -286,7 +334,10 @@ public final class Canary {
         long knownPosition = chain.knownPosition();
         ChainChecker.Link link =
                 chain.beginWrite(read.value().orElse(ChainChecker.Link.NONE).place() + 1);
-        CoterieException failure = runCatchingFailure(() -> strongBucket.put(read, link).join());
+        CoterieException failure =
+                runCatchingFailure(() ->
+                        history.compareAndSet(
+                                chain, read, link, () -> strongBucket.put(read, link)));
         if (failure == null) {
             results.recordCheck(
                     Guarantee.LINEARIZABLE, chain.checkAcknowledgedWrite(knownPosition, link));
@@ -379,6 +430,18 @@ public final class Canary {
         inParallel(
                 strongChains,
                 chain -> runCatchingFailure(() -> strongBucket.delete(chain.key()).join()));
+        // With R = N, the delete finds what a write with W = 1 has left.
+        inParallel(
+                uncheckedKeys.entrySet(),
+                key ->
+                        runCatchingFailure(() ->
+                                key.getValue()
+                                        .applyTo(client)
+                                        .send(
+                                                Request.of("DELETE", path(key.getKey()))
+                                                        .with("Coterie-R", "all"))
+                                        .join()
+                                        .successful()));
     }
 
     private void checkMaps(long deadline) {
@@ -414,7 +477,7 @@ public final class Canary {
         }
         skipCheckIfNoWrites(Guarantee.NO_STALE_READS, strictChains);
         skipCheckIfNoWrites(
-                Guarantee.NO_STALE_READS, localChains.stream().map(LocalChain::chain).toList());
+                Guarantee.NO_STALE_READS, localChains.stream().map(BucketChain::chain).toList());
         skipCheckIfNoWrites(Guarantee.LINEARIZABLE, strongChains);
         if (!plainClients.isEmpty() && plainClients.stream().noneMatch(PlainClient::hasWritten)) {
             results.recordSkippedCheck(Guarantee.PLAIN_REQUESTS, NO_WRITE_REASON);

@@ -28,6 +28,7 @@ final class ChainChecker {
         }
     }
 
+    private final String setting;
     private final String key;
     private final Set<Link> possibleLinks = new HashSet<>(Set.of(Link.NONE));
     private final Map<Long, Link> confirmedLinks = new HashMap<>();
@@ -35,8 +36,16 @@ final class ChainChecker {
     private long knownPosition;
     private int writeCount;
 
-    ChainChecker(String key) {
+    /**
+     * @param setting names the consistency of the key's requests in a history
+     */
+    ChainChecker(String setting, String key) {
+        this.setting = setting;
         this.key = key;
+    }
+
+    String setting() {
+        return setting;
     }
 
     String key() {

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class ChainCheckerTest {
 
-    private final ChainChecker chain = new ChainChecker("k");
+    private final ChainChecker chain = new ChainChecker("strict", "k");
     private final ChainChecker.Link first = chain.beginWrite(1);
 
     @Test

@@ -7,19 +7,29 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.command.DurationConverter;
+import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.client.Coterie;
+import coterie.config.FileProblem;
 import coterie.http.document.ClusterDocument;
 import coterie.verify.Canary;
+import coterie.verify.HistoryRecorder;
+import coterie.verify.StrictQuorums;
 import coterie.verify.VerificationResults;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -94,15 +104,32 @@ public final class VerifyCommand implements Subcommand {
                     "also check requests without a context or a quorum; at most one node may be down")
     private boolean withPlain;
 
+    @Option(
+            names = "--history",
+            paramLabel = "FILE",
+            description =
+                    "also record the operations on strict and strong keys in this file, as JSON"
+                            + " lines for a linearizability checker")
+    private @Nullable Path historyFile;
+
+    @Option(
+            names = "--quorums",
+            paramLabel = "N/R/W",
+            description =
+                    "with --history, also record keys with these strict quorums, such as 3/1/1,"
+                            + " without checking them; repeatable")
+    private List<String> quorums = new ArrayList<>();
+
     @Option(names = "--checks", hidden = true, description = "end the load after this many checks")
     private long maxChecks = Long.MAX_VALUE;
 
     @Override
-    public Integer call() {
+    public Integer call() throws IOException {
         if (rate < 1 || rate > MAX_RATE) {
             throw new ParameterException(
                     command.commandLine(), "--rate '" + rate + "' is not from 1 to " + MAX_RATE);
         }
+        List<StrictQuorums> settings = recordedQuorums();
         ApiClient api = client.client();
         if (!api.bucketProperties(bucket).path("conflict").asText().equals("siblings")) {
             throw new ProblemException(
@@ -111,6 +138,66 @@ public final class VerifyCommand implements Subcommand {
                             + " is a last-write-wins bucket, which may discard concurrent writes;"
                             + " choose another --bucket");
         }
+        settings.forEach(setting -> requireEnoughMembers(api, setting));
+        if (historyFile == null) {
+            return run(newCanary(api));
+        }
+        try (OutputStream out = Files.newOutputStream(historyFile)) {
+            HistoryRecorder history = new HistoryRecorder(out);
+            Canary canary = newCanary(api);
+            canary.recordHistory(history, settings);
+            int status = run(canary);
+            reportHistory(history);
+            return status;
+        }
+    }
+
+    private List<StrictQuorums> recordedQuorums() {
+        if (historyFile == null && !quorums.isEmpty()) {
+            throw new ParameterException(command.commandLine(), "--quorums needs --history");
+        }
+        if (StandardStream.DASH.equals(historyFile)) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "--history cannot be -, because standard output has the results");
+        }
+        try {
+            return quorums.stream().map(StrictQuorums::parse).distinct().toList();
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(command.commandLine(), "--quorums " + e.getMessage(), e);
+        }
+    }
+
+    /** Otherwise every request with that N would fail. Failures of nodes must not stop the run. */
+    private void requireEnoughMembers(ApiClient api, StrictQuorums setting) {
+        ApiClient.ApiResponse response =
+                api.withHeader("Coterie-N", Integer.toString(setting.n()))
+                        .withHeader("Coterie-R", "1")
+                        .get(
+                                "/v1/kv/"
+                                        + KeyParameters.percentEncode(bucket)
+                                        + "/"
+                                        + UUID.randomUUID());
+        if (response.status() == 400) {
+            response.requireSuccess();
+        }
+    }
+
+    private void reportHistory(HistoryRecorder history) {
+        IOException failure = history.writeFailure();
+        if (failure != null) {
+            throw new ProblemException(
+                    "coterie: " + historyFile + " is incomplete: " + FileProblem.reason(failure));
+        }
+        System.out.println(
+                "history: "
+                        + history.operationCount()
+                        + " operations in "
+                        + historyFile
+                        + ", which no outside checker has checked yet");
+    }
+
+    private Canary newCanary(ApiClient api) {
         if (withFeed
                 && api.bucketProperties(bucket) instanceof ObjectNode properties
                 && !properties.has("changes")) {
@@ -146,6 +233,10 @@ public final class VerifyCommand implements Subcommand {
             requireTouchInPlace(api);
             canary.addPlainClients(nodesOfOneRegion(api, List.of(members)));
         }
+        return canary;
+    }
+
+    private int run(Canary canary) {
         long deadlineNanos = System.nanoTime() + duration.toNanos();
         canary.runLoad(
                 rate,
