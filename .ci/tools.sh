@@ -28,6 +28,11 @@ if [[ ${1:-} == hosts ]]; then
         install mmdebstrap debian-archive-keyring iproute2 procps
     return
 fi
+# This part builds its checker with Go, which downloads Porcupine unless PORCUPINE_SOURCES names a copy.
+if [[ ${1:-} == porcupine ]]; then
+    command -v go >/dev/null && command -v python3 >/dev/null || install golang-go python3
+    return
+fi
 # The console is tested in a real browser; its types, format and accessibility are checked by tools from npm.
 command -v chromium >/dev/null && command -v chromedriver >/dev/null || install chromium chromium-driver fonts-dejavu-core
 command -v npm >/dev/null || install npm

@@ -29,6 +29,7 @@ jobs:
           - fuzzing
           - mutations
           - soak
+          - porcupine
           - processes
           - end-to-end
           - tools
