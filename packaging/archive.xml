@@ -26,6 +26,9 @@
                 <include>samples/express-session/*.json</include>
                 <include>samples/shopping-cart/pom.xml</include>
                 <include>samples/shopping-cart/src/**</include>
+                <include>samples/ycsb/pom.xml</include>
+                <include>samples/ycsb/src/**</include>
+                <include>samples/ycsb/workloads/*</include>
                 <!-- The manual links to these. -->
                 <include>CONTRIBUTING.md</include>
                 <include>SECURITY.md</include>

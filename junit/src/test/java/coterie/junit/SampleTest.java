@@ -12,8 +12,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Builds the sample as a user would: outside the checkout, from the jars and their POMs. */
+/** Builds the samples as a user would: outside the checkout, from the jars and their POMs. */
 @Tag("ci")
 class SampleTest {
 
@@ -23,9 +25,10 @@ class SampleTest {
     @TempDir private Path project;
     @TempDir private Path repository;
 
-    @Test
-    void shoppingCartUsesThisVersion() {
-        assertThat(ROOT.resolve("samples/shopping-cart/pom.xml"))
+    @ParameterizedTest
+    @ValueSource(strings = {"shopping-cart", "ycsb"})
+    void sampleUsesThisVersion(String sample) {
+        assertThat(ROOT.resolve("samples/" + sample + "/pom.xml"))
                 .content(UTF_8)
                 .contains(">" + VERSION + "<");
     }
@@ -34,8 +37,36 @@ class SampleTest {
     @Tag("long")
     @Tag("tools")
     void shoppingCartPassesItsTestsWithoutTheServersLibraries() throws Exception {
-        Path sample = ROOT.resolve("samples/shopping-cart");
-        run("cp", "-R", sample + "/pom.xml", sample + "/src", ".");
+        build("shopping-cart", "test", "src");
+
+        // The report includes the class path.
+        assertThat(project.resolve("target/surefire-reports/TEST-shop.CartsTest.xml"))
+                .content(UTF_8)
+                .contains("tests=\"2\"", "skipped=\"0\"", "/junit-jupiter-api-5.")
+                .doesNotContain("/io/netty/", "/io/vertx/", "/org/slf4j/");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("tools")
+    void ycsbRunsWorkloadsAToFOnRealNodes() throws Exception {
+        build("ycsb", "verify", "src", "workloads");
+
+        Path reports = project.resolve("target/surefire-reports");
+        assertThat(reports.resolve("TEST-coterie.ycsb.WorkloadsTest.xml"))
+                .content(UTF_8)
+                .contains("tests=\"14\"", "skipped=\"0\"");
+        assertThat(reports.resolve("TEST-coterie.ycsb.CoterieDBTest.xml"))
+                .content(UTF_8)
+                .contains("skipped=\"0\"");
+    }
+
+    private void build(String name, String phase, String... directories) throws Exception {
+        Path sample = ROOT.resolve("samples/" + name);
+        run("cp", sample + "/pom.xml", ".");
+        for (String directory : directories) {
+            run("cp", "-R", sample + "/" + directory, ".");
+        }
         install("coterie", ROOT.resolve("pom.xml"), ".pom");
         for (String module : List.of("client", "junit")) {
             String artifact = "coterie-" + module;
@@ -53,17 +84,11 @@ class SampleTest {
                     "-B",
                     "-ntp",
                     "-Dmaven.repo.local=" + repository,
-                    "test");
+                    phase);
         } finally {
             // JUnit would log a warning for each link.
             run("find", repository.toString(), "-type", "l", "-delete");
         }
-
-        // The report includes the class path.
-        assertThat(project.resolve("target/surefire-reports/TEST-shop.CartsTest.xml"))
-                .content(UTF_8)
-                .contains("tests=\"2\"", "skipped=\"0\"", "/junit-jupiter-api-5.")
-                .doesNotContain("/io/netty/", "/io/vertx/", "/org/slf4j/");
     }
 
     private void install(String artifact, Path file, String extension) throws IOException {
