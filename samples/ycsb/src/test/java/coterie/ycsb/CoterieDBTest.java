@@ -35,6 +35,7 @@ import site.ycsb.RandomByteIterator;
 import site.ycsb.Status;
 import site.ycsb.StringByteIterator;
 
+@SuppressWarnings("JdkObsolete") // YCSB scans into a Vector
 class CoterieDBTest {
 
     private static final String TOKEN = UUID.randomUUID().toString();
