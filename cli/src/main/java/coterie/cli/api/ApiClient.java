@@ -528,9 +528,13 @@ public final class ApiClient {
         return ResponseJson.parse(getBucket(bucket, headers).body());
     }
 
-    /** Whether keys may still be on the replicas of an earlier {@code n} only. */
-    public boolean isChangingN(String bucket, Map<String, String> headers) {
-        return getBucket(bucket, headers).header("Coterie-Earlier-N") != null;
+    /** Whether the bucket's writes need all replicas, and none remain from an earlier {@code n}. */
+    public boolean writesToAllReplicas(String bucket, Map<String, String> headers) {
+        ApiResponse response = getBucket(bucket, headers);
+        JsonNode properties = ResponseJson.parse(response.body());
+        int n = properties.path("n").asInt();
+        return response.header("Coterie-Earlier-N") == null
+                && quorumSize(properties.path("w"), n) >= n;
     }
 
     private ApiResponse getBucket(String bucket, Map<String, String> headers) {

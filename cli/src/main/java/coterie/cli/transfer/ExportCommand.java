@@ -280,8 +280,8 @@ public final class ExportCommand implements Subcommand {
             // so that the listing misses no key that they would find.
             listHeaders = KeyPages.completeListing(headers, r);
         }
-        // The listing's N of 1 makes it partial without any first primary, although that alone has
-        // only the keys with their own N. The warning names it, as it does for a higher R.
+        // The listing's N of 1 makes it partial without any first primary. If writes need all
+        // replicas, that alone has only the keys with their own N, and the warning is enough.
         boolean listsWithOwnN = listHeaders.containsKey("Coterie-N");
         if (listsWithOwnN) {
             // Otherwise a fallback, which lacks the key, could be the only replica that is read.
@@ -307,7 +307,8 @@ public final class ExportCommand implements Subcommand {
                     out.after(),
                     keys -> {
                         if (pages.mayLackKeys()
-                                && (!listsWithOwnN || api.isChangingN(pages.bucket(), headers))) {
+                                && !(listsWithOwnN
+                                        && api.writesToAllReplicas(pages.bucket(), headers))) {
                             onPartial.run();
                         }
                         export.print(keys);

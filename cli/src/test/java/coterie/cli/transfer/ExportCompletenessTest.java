@@ -228,11 +228,13 @@ class ExportCompletenessTest {
     }
 
     @Test
-    void oneOfTwoReplicasIsEnoughUnlessNIsBeingRaised() throws Exception {
+    void oneOfTwoReplicasIsEnoughUnlessWIsOneOrNIsBeingRaised() throws Exception {
         try (EmbeddedCluster cluster = cluster("three", 3)) {
             cluster.awaitSafe();
             setProperties(cluster, "pair?forget=earlier-n", "{\"n\":2}");
             setProperties(cluster, "raised?forget=earlier-n", "{\"n\":1}");
+            setProperties(cluster, "weak?forget=earlier-n", "{\"n\":2,\"w\":1}");
+            cluster.run(0, "put", "weak", "k", "v", "--w=all").assertSuccess();
             for (int i = 0; i < 60; i++) {
                 cluster.run(0, "put", "pair", "k" + i, "v", "--w=all").assertSuccess();
                 cluster.run(0, "put", "raised", "k" + i, "v").assertSuccess();
@@ -248,7 +250,8 @@ class ExportCompletenessTest {
                 assertThat(export.status()).isEqualTo(1);
                 assertThat(dump.resolve("omitted.txt"))
                         .content()
-                        .isEqualTo("missing-member n3\nincomplete-bucket raised\n");
+                        .isEqualTo(
+                                "missing-member n3\nincomplete-bucket raised\nincomplete-bucket weak\n");
                 assertThat(lines(dump, "pair", false)).hasSize(60);
             }
         }
