@@ -17,6 +17,7 @@ import coterie.replication.api.TransactionRequest;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
@@ -251,8 +252,14 @@ final class FeedWorkload {
         return violations;
     }
 
-    private static void read(
-            Node node, Key key, boolean isStrong, Consumer<FeedOutcome.Event> listener) {
+    /** A dead member stays a primary while its removal waits for lost strong keys. */
+    private ReplicaCount livingPrimariesOf(Key key) {
+        Set<NodeId> living = new TreeSet<>(cluster.primaries(key, BucketProperties.DEFAULT.n()));
+        living.retainAll(cluster.processes().stream().map(SimulatedProcess::self).toList());
+        return new ReplicaCount.Exactly(living.size());
+    }
+
+    private void read(Node node, Key key, boolean isStrong, Consumer<FeedOutcome.Event> listener) {
         if (isStrong) {
             node.strongKeys()
                     .execute(
@@ -272,7 +279,7 @@ final class FeedWorkload {
                                     key,
                                     null,
                                     null,
-                                    ReplicaCount.Symbolic.ALL,
+                                    livingPrimariesOf(key),
                                     Quorum.Kind.STRICT,
                                     TIMEOUT_NANOS),
                             outcome ->
