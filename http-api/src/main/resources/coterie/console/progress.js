@@ -32,7 +32,7 @@ export function progressCard(change) {
         { class: "warn" },
         `Waiting for ${member} to ${to.replace("-", " ")}. `,
         health ? "Its disk does not work." : `It has been unreachable for ${formatDuration(silentSeconds)}.`,
-        optional && ` It stores no moved key, so "coterie continue --without ${member}" is possible.`,
+        optional && ` Only an unusually large N needs it, so "coterie continue --without ${member}" is possible.`,
       ),
     ),
   );

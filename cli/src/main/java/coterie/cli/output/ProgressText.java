@@ -76,8 +76,9 @@ public final class ProgressText {
                         .toList();
         return optional.isEmpty()
                 ? ""
-                : "; no moved key is on %s, so './coterie continue --without %s' is possible"
-                        .formatted(String.join(" or ", optional), String.join(",", optional));
+                : ("; only an N above every bucket's needs %1$s, so"
+                                + " './coterie continue --without %1$s' is possible")
+                        .formatted(String.join(",", optional));
     }
 
     /** In the switch step, copying is complete and only the final handovers remain. */

@@ -56,6 +56,17 @@ class ProgressTextTest {
     }
 
     @Test
+    void blockedChangeNamesTheMembersThatItCanContinueWithout() {
+        InProgress change =
+                json(
+                        "{'kind':'remove','member':'n7','step':'begin','waitsFor':["
+                                + "{'member':'n1','to':'compare','optional':true},"
+                                + "{'member':'n2','to':'copy'},"
+                                + "{'member':'n9','to':'copy','optional':true}]}");
+        assertThat(ProgressText.of(change)).contains("'./coterie continue --without n1,n9'");
+    }
+
+    @Test
     void blockedChangeNamesADiskFault() {
         InProgress change =
                 json(
