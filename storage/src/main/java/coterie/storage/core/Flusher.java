@@ -371,7 +371,7 @@ public final class Flusher {
             }
             log.setHasSingleCopyRecords(
                     log.hasHadSingleCopyRecords()
-                            && trees.hasSingleCopyRecords(log.hasSingleCopyRecords()));
+                            && trees.hasSingleCopyRecords(log.hasSingleCopyRecords(), buffers));
             log.releaseUpTo(flushedCommit);
             canTrimLog = log.canTrimSpareSegments();
         }

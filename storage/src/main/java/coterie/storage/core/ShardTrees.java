@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.RegisterDigester;
 import coterie.storage.ScrubScan;
@@ -12,6 +13,7 @@ import coterie.storage.merkle.VersionDigest;
 import coterie.storage.table.RowChanges;
 import java.io.IOException;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,11 +149,23 @@ final class ShardTrees {
 
     /** Whether any record has N = 1. Trees that are not trusted give the assumed result. */
     boolean hasSingleCopyRecords(boolean assumed) {
+        return hasSingleCopyRecords(_ -> assumed);
+    }
+
+    /**
+     * Assumes nothing of an empty partition. Repair never recomputes the trees of partitions that
+     * the shard does not replicate, so an assumption about them would last forever.
+     */
+    boolean hasSingleCopyRecords(boolean assumed, WriteBuffers buffers) {
+        return hasSingleCopyRecords(partition -> assumed && records.hasRows(partition, buffers));
+    }
+
+    private boolean hasSingleCopyRecords(Predicate<PartitionId> isAssumed) {
         return partitioner.all().stream()
                 .anyMatch(partition -> {
                     VersionDigest all = treeUpdater.rootDigest(partition, 1);
                     return all == null
-                            ? assumed
+                            ? isAssumed.test(partition)
                             : !all.equals(treeUpdater.rootDigest(partition, 2));
                 });
     }

@@ -1,6 +1,7 @@
 package coterie.storage.core;
 
 import coterie.ring.Key;
+import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Page;
 import coterie.storage.Scan;
@@ -65,6 +66,12 @@ final class TableTrees {
             }
         }
         return updater.rehash(rehash, scan -> read(scan, buffers.syncedOverlays()));
+    }
+
+    boolean hasRows(PartitionId partition, WriteBuffers buffers) {
+        Page<DigestedRow, Key> page =
+                read(new Scan(partition, null, 1, 1), buffers.syncedOverlays());
+        return !page.entries().isEmpty() || page.resumeAfter() != null;
     }
 
     private Page<DigestedRow, Key> read(Scan scan, OverlayStack synced) {
