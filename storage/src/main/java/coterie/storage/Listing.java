@@ -81,17 +81,23 @@ public record Listing(
     public sealed interface Merged<P> extends TableScan<P> {
 
         /**
+         * Lists ordinary keys.
+         *
          * @param limit how many keys are needed of all partitions together
          */
         record OfKeys(List<Listing> partitions, int limit) implements Merged<Pages<byte[]>> {}
 
         /**
+         * Lists strong keys.
+         *
          * @param limit how many rows outside runs are needed of all partitions together
          */
         record OfRegisters(List<RegisterListing> partitions, int limit)
                 implements Merged<RegisterPages> {}
 
         /**
+         * The page of each partition.
+         *
          * @param pages in the order of the request
          * @param hasReachedLimit whether as many keys as were needed precede every page's end. If
          *     not, the keys have run out, or the scan has reached its bound on work or size
@@ -99,6 +105,8 @@ public record Listing(
         record Pages<E>(List<Page<E, byte[]>> pages, boolean hasReachedLimit) {}
 
         /**
+         * The pages of strong keys.
+         *
          * @param partitionRows the row that each partition shares, which is no newer than its page
          */
         record RegisterPages(

@@ -27,6 +27,8 @@ public record ClusterDocument(
         @JsonInclude(Include.NON_NULL) @Nullable Behind behind) {
 
     /**
+     * The members that a ring change has continued without, and that have not caught up.
+     *
      * @param maxN strict reads with a larger N can fail, and no bucket's n can exceed it
      */
     public record Behind(List<String> members, int maxN) {}

@@ -36,7 +36,8 @@ final class StrongReplicaReadiness {
         Predicate<NodeId> hasFetched =
                 hasRegisteredDisk
                         .and(member -> isDone(transfers.get(member), metadata.membership().epoch()))
-                        .or(metadata.membership().missedChanges().skipped()::contains);
+                        .or(member ->
+                                metadata.membership().missedChanges().skipped().contains(member));
         return currentRing.partitioner().all().stream()
                 .allMatch(partition ->
                         !isMajority(

@@ -24,7 +24,6 @@ import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.golden.Golden;
 import coterie.simulator.cluster.SteadyLoad.Request;
-import coterie.simulator.cluster.SteadyLoad.Type;
 import coterie.storage.ChangeFilter;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -139,8 +138,8 @@ class ClusterCostTest implements Interceptor {
         load.initializeStrongKeys();
         cluster.scheduler().time().advanceMillis(10_000);
         for (int i = 0; i < KEYS; i++) {
-            write(Type.PUT, "k" + i, i);
-            write(Type.STRONG_PUT, "k" + i, i);
+            write(SteadyLoad.Type.PUT, "k" + i, i);
+            write(SteadyLoad.Type.STRONG_PUT, "k" + i, i);
         }
         ListRequest page =
                 new ListRequest(
@@ -168,7 +167,7 @@ class ClusterCostTest implements Interceptor {
         return outcomes.getFirst();
     }
 
-    private void write(Type type, String name, int through) {
+    private void write(SteadyLoad.Type type, String name, int through) {
         Key key = Key.of(SteadyLoad.BUCKET, name.getBytes(UTF_8));
         NodeId node = cluster.nodes().get(through % cluster.nodes().size());
         Request request = new Request(type, Quorum.Kind.SLOPPY, key, node, 0);
@@ -219,7 +218,7 @@ class ClusterCostTest implements Interceptor {
                 messagesOf(() -> {
                     for (int i = 0; i < FOLLOWED_WRITES; i++) {
                         follow(((FeedOutcome.Events) pages.getLast()).cursor(), 30, pages::add);
-                        write(Type.PUT, "followed" + i, i);
+                        write(SteadyLoad.Type.PUT, "followed" + i, i);
                         cluster.scheduler().time().advanceMillis(50);
                         assertThat(((FeedOutcome.Events) pages.getLast()).events()).hasSize(1);
                     }
@@ -241,7 +240,7 @@ class ClusterCostTest implements Interceptor {
                         since,
                         since == null,
                         100,
-                        seconds * 1_000 * Scenario.MILLIS,
+                        seconds * 1_000L * Scenario.MILLIS,
                         SteadyLoad.TIMEOUT_NANOS);
         var _ = node().feeds().changes(request, listener);
         cluster.scheduler().time().advanceMillis(50);
@@ -250,7 +249,7 @@ class ClusterCostTest implements Interceptor {
     private double busiestMember(int nodes) {
         received.clear();
         for (int i = 0; i < WRITES_PER_NODE * nodes; i++) {
-            write(Type.PUT, "w" + i, i);
+            write(SteadyLoad.Type.PUT, "w" + i, i);
         }
         List<Integer> counts = new ArrayList<>(received.values());
         Collections.sort(counts);
