@@ -80,10 +80,10 @@ public interface StorageEngine {
     void update(List<CommitStep> steps);
 
     /**
-     * Rejects the key's newest queued commit whose caller has stopped waiting, without waiting for
-     * the writer thread. Does nothing if the writer has already dequeued it.
+     * Rejects the key's queued commits whose callers have stopped waiting, without waiting for the
+     * writer thread. A commit that the writer has already dequeued is not affected.
      */
-    void dropAbandonedUpdate(Key key);
+    void dropAbandonedUpdates(Key key);
 
     /** Reads the next page of a table. */
     <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener);

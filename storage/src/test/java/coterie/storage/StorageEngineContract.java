@@ -19,6 +19,7 @@ import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -123,6 +124,24 @@ public abstract class StorageEngineContract {
         assertThat(probe.awaitOutcome(probe.send(KEY, write(null, "v"), () -> false)))
                 .isEqualTo(new UpdateOutcome.Rejected(UpdateOutcome.Cause.EXPIRED));
         assertThat(probe.read(KEY)).isEqualTo(RecordLookup.Missing.MISSING);
+    }
+
+    @Test
+    void allAbandonedUpdatesOfAKeyAreDroppedWithoutTheWriter() {
+        AtomicBoolean isWaiting = new AtomicBoolean();
+        List<EngineProbe.RecordingListener> listeners = new ArrayList<>();
+        harness.withWriterBlocked(() -> {
+            listeners.add(probe.send(KEY, write(null, "older"), isWaiting::get));
+            listeners.add(probe.send(KEY, write(null, "awaited")));
+            listeners.add(probe.send(KEY, write(null, "newer"), isWaiting::get));
+            harness.engine().dropAbandonedUpdates(KEY);
+            // The writer would now apply whatever is still queued.
+            isWaiting.set(true);
+        });
+
+        assertThat(listeners)
+                .map(listener -> probe.awaitOutcome(listener) instanceof UpdateOutcome.Durable)
+                .containsExactly(false, true, false);
     }
 
     @Test

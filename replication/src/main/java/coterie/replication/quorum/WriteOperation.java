@@ -111,7 +111,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                             patienceNanos,
                             () -> {
                                 onDropped = onWithdrawn;
-                                shard().engine().dropAbandonedUpdate(key());
+                                shard().engine().dropAbandonedUpdates(key());
                             });
         }
         armDeadline();

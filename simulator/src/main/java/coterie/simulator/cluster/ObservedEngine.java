@@ -238,8 +238,8 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
-    public void dropAbandonedUpdate(Key key) {
-        engine.dropAbandonedUpdate(key);
+    public void dropAbandonedUpdates(Key key) {
+        engine.dropAbandonedUpdates(key);
     }
 
     @Override

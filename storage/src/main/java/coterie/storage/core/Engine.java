@@ -316,11 +316,8 @@ public final class Engine implements StorageEngine {
     }
 
     @Override
-    public void dropAbandonedUpdate(Key key) {
-        Work dropped = queue.removeAbandonedCommit(key);
-        if (dropped != null) {
-            reject(dropped, Cause.EXPIRED);
-        }
+    public void dropAbandonedUpdates(Key key) {
+        queue.removeAbandonedCommits(key).forEach(dropped -> reject(dropped, Cause.EXPIRED));
     }
 
     private void offer(Work work) {

@@ -289,24 +289,24 @@ public final class UpdateQueue {
         return batch;
     }
 
-    /** Removes and returns the key's newest commit whose caller has stopped waiting, or null. */
-    @Nullable Work removeAbandonedCommit(Key key) {
+    /** Removes and returns the key's commits whose callers have stopped waiting. */
+    List<Work> removeAbandonedCommits(Key key) {
+        List<Work> removed = new ArrayList<>(1);
         lock.lock();
         try {
-            for (Iterator<Work> newestFirst = waiting.descendingIterator();
-                    newestFirst.hasNext(); ) {
-                if (newestFirst.next() instanceof QueuedCommit pending
+            for (Iterator<Work> queued = waiting.iterator(); queued.hasNext(); ) {
+                if (queued.next() instanceof QueuedCommit pending
                         && pending.steps().getFirst().slot().key().equals(key)
                         && !pending.steps().getFirst().listener().isCallerWaiting()) {
-                    newestFirst.remove();
+                    queued.remove();
                     waitingBytes -= pending.bytes();
-                    return pending;
+                    removed.add(pending);
                 }
             }
-            return null;
         } finally {
             lock.unlock();
         }
+        return removed;
     }
 
     /** Returns unprocessed items to the front of the queue, in their original order. */
