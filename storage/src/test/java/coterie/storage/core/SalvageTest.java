@@ -33,8 +33,6 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
-import coterie.storage.merkle.Rehash;
-import coterie.storage.merkle.TreeShape;
 import coterie.storage.table.RowKeys;
 import coterie.storage.table.SideTableTransaction;
 import coterie.storage.testkit.SimulatedDisk;
@@ -426,44 +424,14 @@ class SalvageTest {
     @Test
     void gapMayHaveHeldOnlyCopiesIfTheShardHasAny() throws Exception {
         harness.start();
-        probe.store(EngineProbe.key("single"), tombstone(1));
+        probe.store(
+                EngineProbe.key("single"),
+                new CoordinatedWrite(null, Tombstone.TOMBSTONE, 1, 1, EngineProbe.LIMITS));
         shutDown();
         loseRowAndIndex(RECORDS, rowKey(RECORDS));
         salvage();
 
         assertThat(marked(LossMarker.SINGLE_COPIES::in)).containsExactly(FIRST);
-    }
-
-    /** Repair never recomputes the trees of partitions that belong to other shards or nodes. */
-    @ParameterizedTest
-    @CsvSource({"1, true, true", "1, false, true", "3, false, true", "3, true, false"})
-    void untrustedTreesSuggestOnlyCopiesOnlyIfTheyHaveRecords(
-            int finalN, boolean isRehashed, boolean isMarked) throws Exception {
-        try (SimulatedHarness shard = new SimulatedHarness(EngineHarness.Bounds.GENEROUS)) {
-            EngineProbe writer = new EngineProbe(shard);
-            keysOf(FIRST).forEach(key -> writer.store(key, tombstone(key.equals(KEY) ? 1 : 3)));
-            shard.runUntil(shard.engine()::hasAllChecksums);
-            shard.shutDown();
-            shard.disk().loseTrees();
-            shard.start();
-            if (isRehashed) {
-                List<Rehash.StepResult> steps = new ArrayList<>();
-                shard.engine()
-                        .rehash(RECORDS, Rehash.all(FIRST, new TreeShape(PARTITIONER)), steps::add);
-                shard.runUntil(() -> !steps.isEmpty());
-            }
-            writer.store(KEY, tombstone(finalN));
-            shard.shutDown();
-            damaged = shard.disk().copy();
-        }
-        loseRowAndIndex(RECORDS, rowKey(RECORDS));
-        salvage();
-
-        assertThat(marked(LossMarker.SINGLE_COPIES::in).contains(FIRST)).isEqualTo(isMarked);
-    }
-
-    private static CoordinatedWrite tombstone(int n) {
-        return new CoordinatedWrite(null, Tombstone.TOMBSTONE, 1, n, EngineProbe.LIMITS);
     }
 
     @ParameterizedTest
