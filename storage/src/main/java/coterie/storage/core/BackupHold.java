@@ -16,10 +16,11 @@ public interface BackupHold {
     int shardCount();
 
     /**
-     * Reports that the shard is about to reject writes, and blocks while the backup is aborted.
+     * Reports that the shard is short of space, and blocks while the backup is aborted.
      *
-     * @param requiredBytes the space that these writes need
+     * @param requiredBytes the space that the backup must release to be of use
+     * @param isFull whether the shard must otherwise reject writes now, and not just soon
      * @return whether the backup has released its pages
      */
-    boolean onOutOfSpace(Limit limit, long requiredBytes);
+    boolean onOutOfSpace(Limit limit, long requiredBytes, boolean isFull);
 }

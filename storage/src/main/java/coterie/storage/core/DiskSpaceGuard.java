@@ -86,8 +86,12 @@ final class DiskSpaceGuard {
 
     /** Offers a running backup to give way, if a batch does not fit beside it. */
     void abortBackupIfNeeded(long batchBytes) {
-        if (!fitsDuringBackup(requiredBytes(batchBytes), 1)) {
-            boolean _ = abortBackup(requiredBytes(batchBytes));
+        long neededBytes = requiredBytes(batchBytes);
+        if (!fitsDuringBackup(neededBytes, 1)) {
+            long growthBytes = Math.min(usableBytesOrZero(batchBytes), mapGrowthBytes());
+            boolean _ =
+                    abortBackup(
+                            neededBytes, neededBytes - Math.max(0, growthBytes) - freePageBytes());
         }
     }
 
@@ -95,7 +99,7 @@ final class DiskSpaceGuard {
     boolean abortBackupAfter(IOException commitError) {
         return tables.backupHold() != null
                 && isDiskFullError(commitError)
-                && abortBackup(HEADROOM_BYTES);
+                && abortBackup(HEADROOM_BYTES, HEADROOM_BYTES);
     }
 
     private boolean fitsDuringBackup(long neededBytes, int shares) {
@@ -112,8 +116,12 @@ final class DiskSpaceGuard {
         return mapMaxBytes - space.reserveBytes() - tables.endBytes();
     }
 
-    /** Without the reserve, writes are rejected whatever a backup releases. */
-    private boolean abortBackup(long neededBytes) {
+    /**
+     * Without the reserve, writes are rejected whatever a backup releases.
+     *
+     * @param missingBytes not positive while the writes still fit into what the shards share
+     */
+    private boolean abortBackup(long neededBytes, long missingBytes) {
         BackupHold backup = tables.backupHold();
         return backup != null
                 && space.hasReserve()
@@ -121,7 +129,8 @@ final class DiskSpaceGuard {
                         mapGrowthBytes() < diskShareBytes(neededBytes, 1)
                                 ? BackupHold.Limit.MAP
                                 : BackupHold.Limit.DISK,
-                        neededBytes);
+                        missingBytes > 0 ? missingBytes : neededBytes,
+                        missingBytes > 0);
     }
 
     /** Whether the log can grow by this much without taking the last space from the tables. */

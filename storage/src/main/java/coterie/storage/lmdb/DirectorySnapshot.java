@@ -176,21 +176,23 @@ public final class DirectorySnapshot implements AutoCloseable {
     }
 
     /**
-     * Decides at the first lack of space. If closing would not free what the writes need, the node
-     * is full without this snapshot. The decision stands, although later deletes add held pages.
+     * Gives way as soon as closing would free what the writes need. If a shard is full before that,
+     * it is full without this snapshot. That decision stands, although later deletes add held
+     * pages.
      */
     private synchronized boolean decideToGiveWay(
-            Hold full, BackupHold.Limit limit, long requiredBytes) {
+            Hold hold, BackupHold.Limit limit, long requiredBytes, boolean isFull) {
         if (givesWay && lackOfSpace == null) {
             boolean isDisk = limit == BackupHold.Limit.DISK;
             long heldBytes =
-                    isDisk ? holds.stream().mapToLong(Hold::heldBytes).sum() : full.heldBytes;
-            givesWay = heldBytes >= requiredBytes;
-            if (givesWay) {
+                    isDisk ? holds.stream().mapToLong(Hold::heldBytes).sum() : hold.heldBytes;
+            if (heldBytes >= requiredBytes) {
                 lackOfSpace = isDisk ? Abort.DISK_FULL : Abort.MAP_FULL;
+            } else if (isFull) {
+                givesWay = false;
             }
         }
-        return givesWay;
+        return lackOfSpace != null;
     }
 
     /** The open view of one shard. */
@@ -223,8 +225,8 @@ public final class DirectorySnapshot implements AutoCloseable {
         }
 
         @Override
-        public boolean onOutOfSpace(Limit limit, long requiredBytes) {
-            if (!decideToGiveWay(this, limit, requiredBytes)) {
+        public boolean onOutOfSpace(Limit limit, long requiredBytes, boolean isFull) {
+            if (!decideToGiveWay(this, limit, requiredBytes, isFull)) {
                 return false;
             }
             view.lock();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import coterie.ring.await.Await;
+import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.core.EngineInternals;
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the engine on a real, full file system: a small tmpfs. Skipped if the user may not mount
@@ -140,6 +143,29 @@ final class FullDiskTest {
             }
             assertThat(quiet.update(LmdbTestStore.key("last"), LmdbTestStore.put("v")))
                     .isInstanceOf(UpdateOutcome.Durable.class);
+        }
+    }
+
+    /** The writes fit without the backup, because they reuse their pages. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4, 5})
+    void backupThatBeginsOnANearlyFullDiskGivesWay(int freeMebibytes) throws IOException {
+        Update overwrite = LmdbTestStore.replace(new Content("a/b", new byte[16_000]));
+        try (LmdbTestStore store = open()) {
+            store.update(LmdbTestStore.key("k"), overwrite);
+            store.flush();
+            long fillerBytes =
+                    Files.getFileStore(disk()).getUsableSpace() - ((long) freeMebibytes << 20);
+            Files.write(disk().resolve("another-program"), new byte[Math.toIntExact(fillerBytes)]);
+
+            try (RunningBackup backup = new RunningBackup(true, store)) {
+                for (int i = 0; i < 300; i++) {
+                    assertThat(store.update(LmdbTestStore.key("k"), overwrite))
+                            .isInstanceOf(UpdateOutcome.Durable.class);
+                    store.flush();
+                }
+                assertThat(backup.abort()).isEqualTo(DirectorySnapshot.Abort.DISK_FULL);
+            }
         }
     }
 
