@@ -37,7 +37,10 @@ record ComponentTable(Map<ComponentCase, Runs<ComponentCase.Cost>> costs) {
                         "nanos",
                         "%.2f",
                         component -> runs(component).median(ComponentCase.Cost::nanos))
-                .column("spread", component -> formatOrElse("%.4f", spread(component), ""))
+                .column(
+                        "spread",
+                        "%.4f",
+                        component -> runs(component).relativeRange(ComponentCase.Cost::nanos))
                 .column("allocated_bytes", "%.1f", this::allocatedBytes)
                 .printCsv(costs.keySet(), out);
     }

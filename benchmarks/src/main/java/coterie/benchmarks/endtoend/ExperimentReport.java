@@ -107,7 +107,7 @@ final class ExperimentReport {
                         .column("runs", line -> line.row().results().size())
                         .column("offered_per_second", csvCell(VariantSummary::offeredRate))
                         .column("per_second", csvCell(VariantSummary::perSecond))
-                        .column("spread", csvCell(VariantSummary::spread))
+                        .column("spread", csvCell(VariantSummary::relativeRange))
                         .column("failed_share", csvCell(VariantSummary::failedShare))
                         .column("server_micros", csvCell(VariantSummary::serverMicros))
                         .column("client_micros", csvCell(VariantSummary::generatorMicros));

@@ -1,7 +1,6 @@
 package coterie.benchmarks.growth;
 
 import static coterie.benchmarks.harness.Formats.format;
-import static coterie.benchmarks.harness.Formats.formatOrElse;
 import static coterie.benchmarks.harness.Formats.percent;
 
 import coterie.benchmarks.growth.GrowthBenchmark.Case;
@@ -100,7 +99,10 @@ final class GrowthTable {
                 .column("request", growthCase -> growthCase.request().label().replace(", ", " "))
                 .column("runs", growthCase -> runs(growthCase).results().size())
                 .column("server_us", "%.2f", this::serverMicros)
-                .column("spread", growthCase -> formatOrElse("%.4f", spread(growthCase), ""))
+                .column(
+                        "spread",
+                        "%.4f",
+                        growthCase -> runs(growthCase).relativeRange(RunResult::serverMicros))
                 .column("per_second", "%.1f", this::perSecond)
                 .column("p50_ms", "%.4f", growthCase -> percentileMillis(growthCase, 50))
                 .column("p99_ms", "%.4f", growthCase -> percentileMillis(growthCase, 99))

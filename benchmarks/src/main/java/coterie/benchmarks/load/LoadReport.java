@@ -187,7 +187,7 @@ public final class LoadReport {
                     .addObject()
                     .put("variant", summary.name())
                     .put("perSecond", summary.perSecond())
-                    .put("spread", nanToNull(summary.spread()))
+                    .put("spread", summary.relativeRange())
                     .put("ratio", ratioToFirstVariant(summary))
                     .put("serverMicrosPerOperation", nanToNull(summary.serverMicros()))
                     .put("clientMicrosPerOperation", nanToNull(summary.generatorMicros()));

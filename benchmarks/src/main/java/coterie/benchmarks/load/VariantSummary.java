@@ -51,9 +51,14 @@ public final class VariantSummary extends Runs<RunResult> {
         return median(RunResult::throughput);
     }
 
-    /** The spread of the throughput, or 0 if the median of several runs is 0. */
+    /** The spread of the throughput; NaN for a single run. */
     public double spread() {
-        return (perSecond() == 0 && results().size() > 1) ? 0 : spread(RunResult::throughput);
+        return results().size() < 2 ? Double.NaN : relativeRange();
+    }
+
+    /** The relative range of the throughput, or 0 if its median is 0. */
+    public double relativeRange() {
+        return perSecond() == 0 ? 0 : relativeRange(RunResult::throughput);
     }
 
     /** This variant's throughput divided by another's. */

@@ -130,9 +130,8 @@ final class CostTable {
                         costCase -> runs(costCase).median(RequestCost::perSecond))
                 .column(
                         "spread",
-                        costCase ->
-                                formatOrElse(
-                                        "%.4f", runs(costCase).spread(RequestCost::perSecond), ""))
+                        "%.4f",
+                        costCase -> runs(costCase).relativeRange(RequestCost::perSecond))
                 .column(
                         "failed_share",
                         "%.4f",

@@ -110,13 +110,13 @@ class LoadReportTest {
     }
 
     @Test
-    void oneRunHasNoSpread() throws IOException {
+    void oneRunHasNoSpreadInTablesButANumberInJson() throws IOException {
         StringWriter markdown = new StringWriter();
         new LoadReport(PLAN, List.of(result("w=1", 1, 1_000))).markdown(new PrintWriter(markdown));
         JsonNode document = new ObjectMapper().readTree(print(LoadReport.Format.json));
 
         assertThat(markdown.toString()).contains("| w=1 | 500 | – | 1.00 |");
-        assertThat(document.at("/variants/0/spread").isNull()).isTrue();
+        assertThat(document.at("/variants/0/spread").toString()).isEqualTo("0.0");
         assertThat(VariantSummary.of(List.of(result("failed", 1, 0))).getFirst().spread()).isNaN();
     }
 
