@@ -42,6 +42,20 @@ public final class EngineInternals {
                 });
     }
 
+    /**
+     * Unlike {@link #flushAndWait}, it leaves no request that would flush the next write at once.
+     */
+    public static void flushOnlyCurrentEntries(Engine engine) {
+        Await.until(
+                "all entries are flushed",
+                () -> {
+                    if (engine.buffers().hasActiveEntries()) {
+                        engine.writer().requestFlush();
+                    }
+                    return !engine.buffers().hasUnflushedEntries();
+                });
+    }
+
     public static void requestFlush(Engine engine) {
         engine.writer().requestFlush();
     }

@@ -19,6 +19,7 @@ import coterie.storage.ScrubScan;
 import coterie.storage.ShardTable;
 import coterie.storage.Stamp;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -321,7 +322,7 @@ class ColdDataTest {
     @CsvSource("1000, new, false")
     void updatesOfStrongKeysLoadTheirPagesTogether(int keys, String suffix, boolean removes) {
         updateRegisters(keys, "old", false);
-        store.flush();
+        EngineInternals.flushOnlyCurrentEntries(store.engine);
         ColdDisk disk = evict();
 
         updateRegisters(keys / 20, suffix, removes);
