@@ -46,14 +46,10 @@ public final class EngineInternals {
      * Unlike {@link #flushAndWait}, it leaves no request that would flush the next write at once.
      */
     public static void flushOnlyCurrentEntries(Engine engine) {
-        Await.until(
-                "all entries are flushed",
-                () -> {
-                    if (engine.buffers().hasActiveEntries()) {
-                        engine.writer().requestFlush();
-                    }
-                    return !engine.buffers().hasUnflushedEntries();
-                });
+        if (engine.buffers().hasActiveEntries()) {
+            engine.writer().requestFlush();
+        }
+        Await.until("all entries are flushed", () -> !engine.buffers().hasUnflushedEntries());
     }
 
     public static void requestFlush(Engine engine) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
+import coterie.ring.await.Await;
 import coterie.storage.ChangeIndexStep;
 import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
@@ -19,6 +20,7 @@ import coterie.storage.ScrubScan;
 import coterie.storage.ShardTable;
 import coterie.storage.Stamp;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.core.Engine;
 import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
@@ -86,7 +88,12 @@ class ColdDataTest {
 
     private void load(int count, int valueBytes) {
         write(count, i -> LmdbTestStore.key("k" + i), valueBytes);
-        store.flush();
+        flush();
+    }
+
+    /** A flush that began by itself would race with the counts. */
+    private void flush() {
+        EngineInternals.flushOnlyCurrentEntries(store.engine);
     }
 
     private ColdDisk evict() {
@@ -203,7 +210,7 @@ class ColdDataTest {
     @ValueSource(booleans = {false, true})
     void rangeReadOfACollectionLoadsAhead(boolean reverse) {
         write(1_000, i -> inCollection(i), 1_000);
-        store.flush();
+        flush();
         ColdDisk disk = evict();
 
         assertThat(readRange(inCollection(0), "c/", reverse, 1_000)).isEqualTo(1_000);
@@ -215,7 +222,7 @@ class ColdDataTest {
     void shortRangeReadLoadsLittle() {
         load(5_000, 1_000);
         write(1_000, i -> inCollection(i), 1_000);
-        store.flush();
+        flush();
 
         ColdDisk disk = evict();
         assertThat(readRange(inCollection(0), "c/", false, 3)).isEqualTo(3);
@@ -238,7 +245,7 @@ class ColdDataTest {
         assertLoadsTogether(disk, 32);
 
         disk = evict();
-        store.flush();
+        flush();
         assertLoadsTogether(disk, 8);
     }
 
@@ -250,7 +257,11 @@ class ColdDataTest {
         write(keys / 10, i -> LmdbTestStore.key("new" + i), 1_000);
         ColdDisk disk = evict();
 
-        store.flush();
+        // In one transaction, because each chunk adds its own waits, and timing decides their
+        // number.
+        try (Engine.Flush flush = store.engine.flush()) {
+            Await.until("the flush is done", flush::isDone);
+        }
 
         assertLoadsTogether(disk, 16);
     }
@@ -322,7 +333,7 @@ class ColdDataTest {
     @CsvSource("1000, new, false")
     void updatesOfStrongKeysLoadTheirPagesTogether(int keys, String suffix, boolean removes) {
         updateRegisters(keys, "old", false);
-        EngineInternals.flushOnlyCurrentEntries(store.engine);
+        flush();
         ColdDisk disk = evict();
 
         updateRegisters(keys / 20, suffix, removes);
@@ -341,13 +352,13 @@ class ColdDataTest {
     @ValueSource(ints = 1_000)
     void feedIsBuiltAndKeptWithoutAWaitForEachKey(int keys) {
         write(keys, i -> scattered("", i), 1_000);
-        store.flush();
+        flush();
         ColdDisk disk = evict();
 
         while (!buildFeedStep()) {}
         assertLoadsTogether(disk, 8);
 
-        store.flush();
+        flush();
         disk = evict();
         write(keys / 20, i -> scattered("", i), 1_000);
         assertLoadsTogether(disk, 32);
@@ -362,7 +373,7 @@ class ColdDataTest {
                                 "shop" + Key.COLLECTIONS_SUFFIX,
                                 (i % collections + "/" + i).getBytes(UTF_8));
         write(20 * collections, keys, 1_000);
-        store.flush();
+        flush();
         ColdDisk disk = evict();
         List<CompletableFuture<Integer>> sizes = new ArrayList<>();
 
