@@ -14,6 +14,7 @@ import coterie.ring.Membership;
 import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
+import coterie.ring.Replicas;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import java.util.ArrayList;
@@ -32,6 +33,8 @@ class SkippedMemberSimulationTest {
 
     private static final int CHANGES = 3;
     private static final List<Integer> LARGE_N = List.of(4, 5, 6);
+    private static final Member NEW_MEMBER = Member.of(new NodeId("m1"));
+    private static final RingChange JOIN = new RingChange.Join(NEW_MEMBER);
 
     /** So many that the clients leave some alone. A write with N = 9 reaches nearly every node. */
     private static final int KEYS = 60;
@@ -44,20 +47,73 @@ class SkippedMemberSimulationTest {
                 .toList();
     }
 
-    /** The member has the only copy of some writes, and is no longer among their replicas. */
     @Test
     void joinEndsWithoutAMemberAndNoStrictReadMissesItsWrites() {
         Scenario scenario = Scenario.forScript(1, 0, 0, PlantedFault.NONE).withSize(9, 16);
-        RingChange join = new RingChange.Join(Member.of(new NodeId("m1")));
-        Ring before = scenario.ring();
-        Ring after = join.appliedTo(before);
+        NodeId member = optionalMembers(scenario, JOIN).getLast();
+
+        assertThat(endsWithoutLoneWriter(scenario, JOIN, member)).isTrue();
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("ring-changes")
+    void noStrictReadMissesTheWritesOfASkippedMemberForManySeeds() {
+        Seeds seeds = Seeds.fromPropertyOrFirst(30);
+        int ended = 0;
+        for (long seed : seeds) {
+            SplittableRandom random = new SplittableRandom(seed);
+            Scenario scenario =
+                    Scenario.forScript(seed, 0, 0, PlantedFault.NONE)
+                            .withSize(random.nextInt(9, 12), 16);
+            NodeId departing = scenario.nodes().get(random.nextInt(scenario.nodes().size()));
+            RingChange change =
+                    List.of(
+                                    JOIN,
+                                    new RingChange.Leave(departing, true),
+                                    new RingChange.Replace(departing, NEW_MEMBER, false))
+                            .get(random.nextInt(3));
+            List<NodeId> optional = optionalMembers(scenario, change);
+            if (!optional.isEmpty()) {
+                NodeId member = optional.get(random.nextInt(optional.size()));
+                ended += endsWithoutLoneWriter(scenario, change, member) ? 1 : 0;
+            }
+        }
+        if (seeds.isStandard()) {
+            assertThat(ended).isPositive();
+        }
+    }
+
+    private static List<NodeId> optionalMembers(Scenario scenario, RingChange change) {
+        Ring ring = scenario.ring();
         List<NodeId> optional = new ArrayList<>(scenario.nodes());
-        optional.removeAll(MissedChanges.primariesOfMovedPartitions(before, after, 3));
-        NodeId member = optional.getLast();
+        optional.removeAll(
+                MissedChanges.primariesOfMovedPartitions(ring, change.appliedTo(ring), 3));
+        optional.removeAll(change.departingMembers());
+        return optional;
+    }
+
+    /**
+     * The member stores the only copy of each key whose position it loses or gains, and crashes.
+     * Checks all rules, and returns whether the change moved such keys while the member was down.
+     */
+    private static boolean endsWithoutLoneWriter(
+            Scenario scenario, RingChange change, NodeId member) {
+        Ring before = scenario.ring();
+        Ring after = change.appliedTo(before);
         List<Key> keys =
                 scenario.keys().stream()
-                        .filter(key -> position(before, key, member) < position(after, key, member))
+                        .filter(key -> position(before, key, member) < after.members().size())
+                        .filter(key -> position(before, key, member) < Replicas.MAX_COUNT)
+                        .filter(key ->
+                                position(before, key, member) != position(after, key, member))
                         .toList();
+        NodeId entry =
+                scenario.nodes().stream()
+                        .filter(node -> !node.equals(member))
+                        .filter(node -> !change.departingMembers().contains(node))
+                        .findFirst()
+                        .orElseThrow();
         List<Membership> whileDown = new ArrayList<>();
 
         Simulation.Result result =
@@ -68,27 +124,42 @@ class SkippedMemberSimulationTest {
                             Machine machine = script.cluster().machine(member);
                             script.after(5_000, () -> writeAlone(script, machine, keys, before));
                             script.crashAndRestart(machine, 5_200, 25_000);
-                            script.after(6_000, () -> script.join("m1"));
-                            Command skip = new Command.ContinueWithout(join, Set.of(member));
-                            script.after(12_000, () -> script.propose("n1", skip));
-                            script.after(
-                                    25_000,
-                                    () -> {
-                                        whileDown.add(script.membership());
-                                        for (Key key : keys) {
-                                            int n = position(before, key, member) + 1;
-                                            script.read(
-                                                    script.machine("n1"),
-                                                    List.of(key),
-                                                    RequestedQuorum.strict(n, ALL));
-                                        }
-                                    });
+                            script.after(6_000, () -> begin(script, change));
+                            Command skip = new Command.ContinueWithout(change, Set.of(member));
+                            script.after(12_000, () -> script.propose(entry.value(), skip));
+                            script.after(25_000, () -> whileDown.add(script.membership()));
+                            // While the member is down, and while it catches up.
+                            for (long millis = 25_000; millis < 35_000; millis += 1_000) {
+                                script.after(
+                                        millis, () -> readAll(script, entry, keys, before, member));
+                            }
                         });
 
-        assertThat(keys).isNotEmpty();
-        assertThat(whileDown.getFirst().ring().members()).hasSize(10);
-        assertThat(result.violations()).isEmpty();
-        assertThat(result.membership().missedChanges()).isEqualTo(MissedChanges.NONE);
+        assertThat(result.violations()).as("seed %d", scenario.seed()).isEmpty();
+        assertThat(result.membership().missedChanges())
+                .as("seed %d", scenario.seed())
+                .isEqualTo(MissedChanges.NONE);
+        return !keys.isEmpty() && whileDown.getFirst().ring().hasSamePreferenceLists(after);
+    }
+
+    private static void begin(RingChangeScript script, RingChange change) {
+        switch (change) {
+            case RingChange.Leave leave -> script.leave(leave.subject().value());
+            case RingChange.Replace _ -> {
+                NodeId departing = change.departingMembers().getFirst();
+                var _ = script.replace(departing.value(), NEW_MEMBER.id().value(), false);
+            }
+            default -> script.join(NEW_MEMBER.id().value());
+        }
+    }
+
+    private static void readAll(
+            RingChangeScript script, NodeId entry, List<Key> keys, Ring ring, NodeId writer) {
+        for (Key key : keys) {
+            int n = position(ring, key, writer) + 1;
+            script.read(
+                    script.cluster().machine(entry), List.of(key), RequestedQuorum.strict(n, ALL));
+        }
     }
 
     private static int position(Ring ring, Key key, NodeId member) {
@@ -117,7 +188,7 @@ class SkippedMemberSimulationTest {
         run(Seeds.fromPropertyOrFirst(40));
     }
 
-    private static void run(Iterable<Long> seeds) {
+    private static void run(Seeds seeds) {
         List<NodeId> skipped = new ArrayList<>();
         for (long seed : seeds) {
             SplittableRandom random = new SplittableRandom(seed);
@@ -143,7 +214,9 @@ class SkippedMemberSimulationTest {
                     .as("seed %d", seed)
                     .isEqualTo(MissedChanges.NONE);
         }
-        assertThat(skipped).isNotEmpty();
+        if (seeds.isStandard()) {
+            assertThat(skipped).isNotEmpty();
+        }
     }
 
     private static void writeWithLargeN(RingChangeScript script) {
