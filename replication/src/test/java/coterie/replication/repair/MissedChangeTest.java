@@ -17,10 +17,13 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
+import coterie.ring.Membership;
 import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.storage.PendingRepairChange;
@@ -253,6 +256,25 @@ class MissedChangeTest {
 
         assertThat(cluster.membership().missedChanges().uncomparedOn(absent))
                 .contains(before.partitioner().of(key));
+    }
+
+    @Test
+    void comparisonCountsOnlyInItsEpochAndOnceAllRecordsAreHandedOver() {
+        Epoch earlier = cluster.membership().epoch();
+        finishWithoutAbsentMember();
+        assertThat(uncomparedAfterReportAt(cluster.membership().epoch())).isNotEmpty();
+
+        confirmDrops();
+
+        assertThat(uncomparedAfterReportAt(earlier)).isNotEmpty();
+        assertThat(uncomparedAfterReportAt(cluster.membership().epoch())).isEmpty();
+    }
+
+    private Set<PartitionId> uncomparedAfterReportAt(Epoch epoch) {
+        Command report =
+                new Command.CaughtUp(absent, new TreeSet<>(before.partitioner().all()), epoch);
+        Membership membership = cluster.metadata().apply(report).state().membership();
+        return membership.missedChanges().uncomparedOn(absent);
     }
 
     @Test

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.LoneShard;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.PendingRepair;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -38,5 +40,20 @@ class UnverifiedReplicaTest {
                                 9));
 
         assertThat(((PeerReply.Keys) reply).complete()).isNotEqualTo(isRefilling);
+
+        PeerReply shared =
+                n1.serve(
+                        new ListPartitions(
+                                2,
+                                n1.context.epoch(),
+                                false,
+                                key.bucket(),
+                                new byte[0],
+                                9,
+                                List.of(new ListPartitions.Start(partition, null))));
+
+        assertThat(((ListPartitions.Pages) shared).pages())
+                .extracting(PeerReply.PartitionPage::isVerified)
+                .containsExactly(!isRefilling);
     }
 }
