@@ -15,6 +15,9 @@ public interface BackupHold {
     /** The number of shards whose files grow on the same disk during the backup. */
     int shardCount();
 
+    /** Whether {@link #onOutOfSpace} can still abort the backup. */
+    boolean givesWay();
+
     /**
      * Reports that the shard is short of space, and blocks while the backup is aborted.
      *

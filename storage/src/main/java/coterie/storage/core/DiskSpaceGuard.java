@@ -25,6 +25,9 @@ final class DiskSpaceGuard {
     /** During a backup, each row can cost a leaf of its table, of an index and of the checksums. */
     private static final long PINNED_BYTES_PER_ROW = 3L * Tables.PAGE_BYTES;
 
+    /** A smaller chunk would spend most of its pages on the branches above its rows. */
+    private static final long MIN_CHUNK_BYTES = 16L * Tables.PAGE_BYTES;
+
     /**
      * The assumed ratio of disk usage to value size, which allows for copied B+ tree pages and
      * fragmentation.
@@ -75,19 +78,46 @@ final class DiskSpaceGuard {
     }
 
     /**
-     * Whether a backup is running, and this unflushed data may not fit into the shard's share of
-     * the disk. All files grow at once during a backup, so no shard may count on the whole disk.
+     * Whether a backup is running, and this unflushed data must be flushed to see if more fits.
+     * Each flush costs pages, so that is put off if the backup can give way during a later one.
+     * Otherwise the data must fit into the shard's share of the disk, because all files grow at
+     * once.
      */
     boolean isShortDuringBackup(long bytes, long rows) {
         BackupHold backup = tables.backupHold();
+        if (backup == null) {
+            return false;
+        }
+        return backup.givesWay()
+                ? spaceDuringBackup(bytes, 1) < requiredBytes(bytes)
+                : !fitsIntoShare(backup, bytes, rows);
+    }
+
+    private boolean fitsIntoShare(BackupHold backup, long bytes, long rows) {
         long neededBytes = requiredBytes(bytes) + rows * PINNED_BYTES_PER_ROW;
-        return backup != null && !fitsDuringBackup(neededBytes, backup.shardCount());
+        return spaceDuringBackup(neededBytes, backup.shardCount()) >= neededBytes;
+    }
+
+    /**
+     * Offers a running backup to give way if no space is left, and returns how many bytes the next
+     * chunk of a flush may store without taking the space of other shards.
+     */
+    long makeSpaceForChunk(long unflushedBytes, long unflushedRows) {
+        BackupHold backup = tables.backupHold();
+        if (backup == null
+                || !backup.givesWay()
+                || fitsIntoShare(backup, unflushedBytes, unflushedRows)) {
+            return Long.MAX_VALUE;
+        }
+        abortBackupIfNeeded(0);
+        long spareBytes = spaceDuringBackup(unflushedBytes, backup.shardCount()) - HEADROOM_BYTES;
+        return Math.max(MIN_CHUNK_BYTES, spareBytes / WRITE_AMPLIFICATION);
     }
 
     /** Offers a running backup to give way, if a batch does not fit beside it. */
     void abortBackupIfNeeded(long batchBytes) {
         long neededBytes = requiredBytes(batchBytes);
-        if (!fitsDuringBackup(neededBytes, 1)) {
+        if (spaceDuringBackup(batchBytes, 1) < neededBytes) {
             long growthBytes = Math.min(usableBytesOrZero(batchBytes), mapGrowthBytes());
             boolean _ =
                     abortBackup(
@@ -102,9 +132,9 @@ final class DiskSpaceGuard {
                 && abortBackup(HEADROOM_BYTES, HEADROOM_BYTES);
     }
 
-    private boolean fitsDuringBackup(long neededBytes, int shares) {
-        long growthBytes = Math.min(diskShareBytes(neededBytes, shares), mapGrowthBytes());
-        return Math.max(0, growthBytes) + freePageBytes() >= neededBytes;
+    private long spaceDuringBackup(long batchBytes, int shares) {
+        long growthBytes = Math.min(diskShareBytes(batchBytes, shares), mapGrowthBytes());
+        return Math.max(0, growthBytes) + freePageBytes();
     }
 
     private long diskShareBytes(long neededBytes, int shares) {

@@ -131,10 +131,10 @@ public final class Flusher {
         }
 
         /**
-         * Stores the next chunk, extended towards the fraction {@code minProgress} of all rows.
-         * Runs concurrently with the writer.
+         * Stores the next chunk, extended towards the fraction {@code minProgress} of all rows, but
+         * with about {@code maxBytes} at most. Runs concurrently with the writer.
          */
-        void storeNextChunk(double minProgress) throws IOException {
+        void storeNextChunk(double minProgress, long maxBytes) throws IOException {
             Memtable.Batch rows = batch == null ? frozen.batch() : batch;
             batch = rows;
             // Set the flag before reading snapshotRequests, so that either a concurrent snapshot
@@ -142,6 +142,9 @@ public final class Flusher {
             isPartiallyFlushed = true;
             boolean isAtomic = snapshotRequests.get() > 0;
             int end = isAtomic ? rows.size() : chunkEnd(rows, minProgress);
+            if (!isAtomic && maxBytes < Long.MAX_VALUE) {
+                end = Math.min(end, rows.chunkEnd(storedRows, maxBytes));
+            }
             Chunk chunk =
                     new Chunk(rows, isAtomic ? end : Math.min(end, storedRows + chunkRows), end);
             isPartiallyFlushed = storedRows > 0 || chunk.minEnd < rows.size();
@@ -295,7 +298,10 @@ public final class Flusher {
         MemtableFlush flush = currentFlush;
         if (flush != null) {
             double minProgress = isAwaited ? 1 : FLUSH_TO_FILL_RATE_RATIO * trigger.fillRatio();
-            runningCommit = runtime.startCommit(() -> flush.storeNextChunk(minProgress));
+            long maxBytes =
+                    diskSpace.makeSpaceForChunk(
+                            buffers.unflushedDiskBytes(), buffers.unflushedRows());
+            runningCommit = runtime.startCommit(() -> flush.storeNextChunk(minProgress, maxBytes));
         }
     }
 

@@ -49,7 +49,7 @@ public final class DirectorySnapshot implements AutoCloseable {
     private final List<WritePause> pauses = new ArrayList<>();
 
     private final int shardCount;
-    private boolean givesWay;
+    private volatile boolean givesWay;
     private volatile @Nullable Abort lackOfSpace;
 
     private DirectorySnapshot(int shardCount) {
@@ -222,6 +222,11 @@ public final class DirectorySnapshot implements AutoCloseable {
         @Override
         public int shardCount() {
             return shardCount;
+        }
+
+        @Override
+        public boolean givesWay() {
+            return givesWay;
         }
 
         @Override

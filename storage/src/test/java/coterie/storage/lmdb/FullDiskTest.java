@@ -14,7 +14,10 @@ import coterie.storage.version.Content;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -154,9 +157,7 @@ final class FullDiskTest {
         try (LmdbTestStore store = open()) {
             store.update(LmdbTestStore.key("k"), overwrite);
             store.flush();
-            long fillerBytes =
-                    Files.getFileStore(disk()).getUsableSpace() - ((long) freeMebibytes << 20);
-            Files.write(disk().resolve("another-program"), new byte[Math.toIntExact(fillerBytes)]);
+            leaveFree(freeMebibytes);
 
             try (RunningBackup backup = new RunningBackup(true, store)) {
                 for (int i = 0; i < 300; i++) {
@@ -166,6 +167,71 @@ final class FullDiskTest {
                 }
                 assertThat(backup.abort()).isEqualTo(DirectorySnapshot.Abort.DISK_FULL);
             }
+        }
+    }
+
+    private void leaveFree(int mebibytes) throws IOException {
+        long fillerBytes = Files.getFileStore(disk()).getUsableSpace() - ((long) mebibytes << 20);
+        Files.write(disk().resolve("another-program"), new byte[Math.toIntExact(fillerBytes)]);
+    }
+
+    /** Overwrites every {@code step}th key below {@code end}. */
+    private static void overwriteKeys(LmdbTestStore store, int end, int step, int valueBytes) {
+        Update overwrite = LmdbTestStore.replace(new Content("a/b", new byte[valueBytes]));
+        for (int from = 0; from < end; from += 100 * step) {
+            store.writerPermits.acquireUninterruptibly();
+            List<CompletableFuture<UpdateOutcome>> outcomes =
+                    IntStream.iterate(from, i -> i + step)
+                            .limit(100)
+                            .mapToObj(i -> store.updateAsync(LmdbTestStore.key("k" + i), overwrite))
+                            .toList();
+            store.writerPermits.release();
+            assertThat(outcomes)
+                    .map(CompletableFuture::join)
+                    .hasOnlyElementsOfType(UpdateOutcome.Durable.class);
+        }
+    }
+
+    /** Each flush would copy the same pages again. */
+    @Test
+    void backupIsNotAbortedForWritesThatCanWaitInTheMemtable() throws IOException {
+        try (LmdbTestStore store = open()) {
+            overwriteKeys(store, 1_000, 1, 200);
+            store.flush();
+            leaveFree(9);
+
+            try (RunningBackup backup = new RunningBackup(true, store)) {
+                for (int round = 0; round < 10; round++) {
+                    overwriteKeys(store, 1_000, 1, 200);
+                }
+                assertThat(backup.abort()).isNull();
+            }
+        }
+    }
+
+    /** Few bytes are written, but each row is on another page. */
+    @Test
+    void backupGivesWayInTheMiddleOfAFlushThatWouldFillTheDisk() throws Exception {
+        try (LmdbTestStore busy = openOneOfTwo("busy");
+                LmdbTestStore quiet = openOneOfTwo("quiet")) {
+            assertThat(run("mount", "-o", "remount,size=96m", disk().toString())).isZero();
+            overwriteKeys(busy, 12_000, 1, 1_000);
+            busy.flush();
+            leaveFree(12);
+            Path file = disk().resolve("busy").resolve("data.mdb");
+            long bytesBefore = Files.size(file);
+
+            try (RunningBackup backup = new RunningBackup(true, busy, quiet)) {
+                overwriteKeys(busy, 12_000, 3, 10);
+                busy.flush();
+
+                assertThat(backup.abort()).isEqualTo(DirectorySnapshot.Abort.DISK_FULL);
+            }
+            assertThat(Files.size(file) - bytesBefore)
+                    .as("the growth leaves the other shard its 2 MiB")
+                    .isLessThanOrEqualTo(10L << 20);
+            assertThat(quiet.update(LmdbTestStore.key("last"), LmdbTestStore.put("v")))
+                    .isInstanceOf(UpdateOutcome.Durable.class);
         }
     }
 
