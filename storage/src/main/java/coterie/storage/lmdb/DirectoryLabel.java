@@ -44,7 +44,7 @@ record DirectoryLabel(
                     + " node with --join, which refills only the keys that other members have";
 
     /** The newest format that this build reads. */
-    static final int LATEST_FORMAT = 10;
+    static final int LATEST_FORMAT = 11;
 
     /** The first format whose commit log may omit the values of a previous record. */
     static final int FORMAT_WITH_DELTAS = 4;

@@ -35,10 +35,13 @@ public enum ClusterVersion {
     V0_8(10, 9),
 
     /** Adds ring changes without some members, and listings of many partitions at once. */
-    V0_9(11, 10);
+    V0_9(11, 10),
+
+    /** Makes strict quorums the default. */
+    V0_10(12, 11);
 
     /** The version of this build. */
-    public static final ClusterVersion LATEST = V0_9;
+    public static final ClusterVersion LATEST = V0_10;
 
     private final int metadataFormat;
     private final int directoryFormat;
