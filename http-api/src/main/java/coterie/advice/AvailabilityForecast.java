@@ -95,7 +95,7 @@ public record AvailabilityForecast(
                                         .named(name));
                     }
                 });
-        all.add(ordinaryKeys(outage, BucketProperties.DEFAULT));
+        all.add(ordinaryKeys(outage, metadata.defaults()));
         if (metadata.strong().isInUse()) {
             all.add(strongKeys(outage));
         }

@@ -1,6 +1,5 @@
 package coterie.replication;
 
-import coterie.consensus.LogSlot;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -119,11 +118,10 @@ final class BucketChange {
                 .start(state);
     }
 
-    /** Reports whether all members have completed the requests that used older metadata. */
-    static void checkDrained(
-            ShardContext shard, LogSlot nextSlot, long timeoutNanos, Consumer<Boolean> listener) {
-        new Check(shard, timeoutNanos, BucketChecks.DRAINED + nextSlot, listener)
-                .start(shard.rings().metadata());
+    /** Reports whether all members have confirmed a topic of {@link BucketChecks}. */
+    static void checkMembers(
+            ShardContext shard, String topic, long timeoutNanos, Consumer<Boolean> listener) {
+        new Check(shard, timeoutNanos, topic, listener).start(shard.rings().metadata());
     }
 
     private long nanosLeft() {

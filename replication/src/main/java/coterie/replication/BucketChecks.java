@@ -12,13 +12,15 @@ import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
 import coterie.storage.RangeScan;
 import coterie.storage.StorageEngine;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Serves a member's checks for a {@link BucketChange}. They travel as topics of reports, which an
- * older release rejects as unsupported.
+ * Serves a member's checks for a {@link BucketChange} or a {@link HintDrain}. They travel as topics
+ * of reports, which an older release rejects as unsupported.
  */
 final class BucketChecks implements MemberReportService.CheckHandler {
 
@@ -34,6 +36,9 @@ final class BucketChecks implements MemberReportService.CheckHandler {
      */
     static final String EMPTY = "empty:";
 
+    /** The node has no hints, and knows of no replica that may lack an ordinary write. */
+    static final String DELIVERED = "delivered";
+
     static final String YES = "yes";
     static final String NO = "no";
     static final String RETRY = "retry";
@@ -48,6 +53,7 @@ final class BucketChecks implements MemberReportService.CheckHandler {
     private long drainedSlot = -1;
 
     private boolean isDraining;
+    private boolean hasRequiredComparisons;
 
     BucketChecks(Shards shards, MetadataLog log) {
         this.shards = shards;
@@ -59,6 +65,10 @@ final class BucketChecks implements MemberReportService.CheckHandler {
         Consumer<String> reply = text -> listener.accept(Report.of(text));
         if (topic.startsWith(EMPTY) && Key.isClientBucket(topic.substring(EMPTY.length()))) {
             checkEmpty(topic.substring(EMPTY.length()), 0, reply);
+            return true;
+        }
+        if (topic.equals(DELIVERED)) {
+            checkDelivered(reply);
             return true;
         }
         Matcher check = SLOT_CHECK.matcher(topic);
@@ -79,6 +89,21 @@ final class BucketChecks implements MemberReportService.CheckHandler {
             drain(() -> reply.accept(YES));
         }
         return true;
+    }
+
+    /**
+     * A sloppy write does not wait for the other regions, and gets a hint for them only when it
+     * times out. Comparing the regions once also covers the writes that are still in flight.
+     */
+    private void checkDelivered(Consumer<String> reply) {
+        if (!hasRequiredComparisons) {
+            hasRequiredComparisons = true;
+            shards.postToAll(shard -> shard.ordinaryLag().requireComparisonWithOtherRegions());
+        }
+        List<Boolean> results = new ArrayList<>();
+        shards.visitInTurn(
+                shard -> results.add(shard.ordinaryLag().isKnownToBeZero()),
+                () -> reply.accept(results.contains(false) ? RETRY : YES));
     }
 
     private void drain(Runnable onDone) {

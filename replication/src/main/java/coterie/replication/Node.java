@@ -191,6 +191,11 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         memberListener = listener;
     }
 
+    /** Returns a new check, which the caller starts. */
+    public StartupReads newStartupReads() {
+        return new StartupReads(firstShard, ordinaryKeys);
+    }
+
     public NodeRepair repair() {
         return repair;
     }
@@ -283,6 +288,11 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     @Override
     public boolean runsLatestVersion(NodeId member) {
         return control.runsLatestVersion(member);
+    }
+
+    @Override
+    public List<NodeId> voters() {
+        return metadataLog().voters();
     }
 
     @Override

@@ -35,6 +35,7 @@ public final class NodeRepair {
     private final LagReporter lagReporter;
     private final QuorumChangeDrain changeDrain;
     private final @Nullable QuorumChangeDriver changeDriver;
+    private final @Nullable HintDrain hintDrain;
     private final HintAges hintAges = new HintAges();
 
     NodeRepair(Shards shards, @Nullable MetadataLog metadataLog) {
@@ -45,6 +46,8 @@ public final class NodeRepair {
                 metadataLog == null
                         ? null
                         : new QuorumChangeDriver(shards.first().context(), metadataLog);
+        this.hintDrain =
+                metadataLog == null ? null : new HintDrain(shards.first().context(), metadataLog);
         this.timer =
                 new AntiEntropyTimer(
                         shards.first().context(),
@@ -64,6 +67,9 @@ public final class NodeRepair {
         changeDrain.onMetadataChanged();
         if (changeDriver != null) {
             changeDriver.onMetadataChanged();
+        }
+        if (hintDrain != null) {
+            hintDrain.onMetadataChanged();
         }
     }
 

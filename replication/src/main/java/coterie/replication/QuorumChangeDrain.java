@@ -64,9 +64,9 @@ final class QuorumChangeDrain {
     }
 
     private void awaitRequests(LogSlot nextSlot) {
-        BucketChange.checkDrained(
+        BucketChange.checkMembers(
                 shard,
-                nextSlot,
+                BucketChecks.DRAINED + nextSlot,
                 TIMEOUT_NANOS,
                 haveCompleted -> {
                     if (haveCompleted) {

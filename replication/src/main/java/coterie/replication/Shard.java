@@ -259,6 +259,10 @@ public final class Shard {
         strongShard.onMemberReachable(member);
     }
 
+    OrdinaryLag ordinaryLag() {
+        return ordinaryLag;
+    }
+
     void reportLag(Consumer<Lag> lags) {
         ordinaryLag.report(lags);
 

@@ -2,7 +2,11 @@ package coterie.server;
 
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
+import coterie.replication.StartupReads;
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Health;
+import coterie.replication.api.Quorum;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.transport.PeerStatus;
 import coterie.replication.transport.PeerTransport;
@@ -14,19 +18,23 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when a starting node may accept requests. It waits until every reachable member has
- * accepted the node's connection, the peers have confirmed that the node has all its earlier
- * writes, and the node can serve strict-quorum requests.
+ * Decides when a starting node may accept requests, and whether it is <em>ready</em>.
  *
- * <p>Each wait has a {@linkplain StartupProgress timeout}, so that an isolated node still serves
- * the requests that it can. However, a node never serves if it is rejected as a non-member or as
- * the second process of a member, or while an earlier refusal of its directory stands.
+ * <p>Before it accepts requests, the node waits until every reachable member has accepted its
+ * connection, the peers have confirmed that it has all its earlier writes, and it is ready. Each
+ * wait has a {@linkplain StartupProgress timeout}, so that an isolated node still serves the
+ * requests that it can. However, a node never serves if it is rejected as a non-member or as the
+ * second process of a member, or while an earlier refusal of its directory stands.
+ *
+ * <p>It is ready while it can serve requests with the default settings.
  */
 final class Readiness {
 
@@ -42,30 +50,114 @@ final class Readiness {
     /** Members that are running have usually replied by then. */
     private static final Duration REFUSAL_LOG_DELAY = Duration.ofSeconds(5);
 
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
+
     private final Node node;
     private final PeerTransport transport;
     private final ReadinessGate gate;
     private final RemovalWatcher removalWatcher;
     private final boolean isBootstrapping;
+    private final boolean isNew;
+    private final StartupReads reads;
+    private final AtomicBoolean hasStartedReads = new AtomicBoolean();
 
-    /**
-     * @param isBootstrapping whether this start bootstraps a cluster
-     */
     Readiness(
             Node node,
             PeerTransport transport,
             ReadinessGate gate,
             RemovalWatcher removalWatcher,
-            boolean isBootstrapping) {
+            Bootstrap bootstrap) {
         this.node = node;
         this.transport = transport;
         this.gate = gate;
         this.removalWatcher = removalWatcher;
-        this.isBootstrapping = isBootstrapping;
-        gate.suspendWhile(() ->
-                node.isStuckOnOldMetadata()
-                        ? "the node's disk cannot store new cluster metadata; use another node"
-                        : null);
+        this.isBootstrapping = bootstrap.isBootstrapping();
+        this.isNew = bootstrap.isNew();
+        this.reads = node.newStartupReads();
+        gate.suspendWhile(this::reasonToReject);
+        gate.reportNotReadyWhile(this::obstacle);
+    }
+
+    private @Nullable String reasonToReject() {
+        if (node.isStuckOnOldMetadata()) {
+            return "the node's disk cannot store new cluster metadata; use another node";
+        }
+        return isForming() ? describeForming() : null;
+    }
+
+    /**
+     * A new cluster begins at the first cluster version, whose default quorum is sloppy. It takes
+     * no requests until it has left that version, for which it needs all its initial members once.
+     */
+    private boolean isForming() {
+        return isNew
+                && Bootstrap.mayBeForming(node.metadata())
+                && (!node.hasLease(nanos()) || node.allSupport(ClusterVersion.LATEST, List.of()));
+    }
+
+    private String describeForming() {
+        List<NodeId> absent = absentMembers();
+        return "the cluster has not formed yet"
+                + (absent.isEmpty()
+                        ? ""
+                        : ": start its initial members " + absent + ", or make them reachable");
+    }
+
+    private List<NodeId> absentMembers() {
+        return transport.peers().stream()
+                .filter(peer -> !peer.connected() || !node.isReachable(peer.id()))
+                .map(PeerStatus::id)
+                .toList();
+    }
+
+    /** Why default requests would fail, or null. */
+    private @Nullable String obstacle() {
+        String obstacle =
+                node.mayServeStrict(nanos()) && node.healthOf(node.self()) != Health.CUT_OFF
+                        ? reads.obstacle()
+                        : "the node is cut off from a majority; it cannot reach " + absentMembers();
+        return obstacle == null || hasBucketThatNeedsNoMajority() ? null : obstacle;
+    }
+
+    /**
+     * Such a bucket is meant to work on every side of a network partition, so load balancers must
+     * keep the node.
+     */
+    private boolean hasBucketThatNeedsNoMajority() {
+        ClusterMetadata metadata = node.metadata();
+        boolean hasRegions = metadata.membership().ring().hasSeveralRegions();
+        return Stream.concat(Stream.of(metadata.defaults()), metadata.buckets().values().stream())
+                .map(BucketProperties::kind)
+                .anyMatch(kind ->
+                        kind == Quorum.Kind.SLOPPY || (hasRegions && kind == Quorum.Kind.LOCAL));
+    }
+
+    private long nanos() {
+        return transport.shards().getFirst().environment().nanos();
+    }
+
+    /**
+     * Waits until a node that accepts requests is ready, and logs what it waits for.
+     *
+     * @return false if the node has stopped accepting requests
+     */
+    boolean awaitServing() throws InterruptedException {
+        String logged = null;
+        long loggedNanos = System.nanoTime() - LOG_INTERVAL.toNanos();
+        while (!gate.isPermanentlyClosed()) {
+            String reason = gate.notReadyReason();
+            if (reason == null) {
+                return true;
+            }
+            if (!reason.equals(logged)
+                    && System.nanoTime() - loggedNanos >= LOG_INTERVAL.toNanos()) {
+                LOG.warn("Not ready: {}", reason);
+                logged = reason;
+                loggedNanos = System.nanoTime();
+            }
+            Thread.sleep(10 * POLL_MILLIS);
+        }
+        return false;
     }
 
     /**
@@ -98,9 +190,17 @@ final class Readiness {
                 }
             } else if (isRecovering.getAsBoolean()) {
                 gate.updateClosedReason("the node is starting, and is recovering a shard");
-            } else if (waitedNanos >= progress(peers, runningMembers).timeout().toNanos()) {
-                gate.open();
-                break;
+            } else {
+                StartupProgress progress = progress(peers, runningMembers);
+                boolean isDue = waitedNanos >= progress.timeout().toNanos();
+                if ((isDue || (progress.hasLeaseAndFeatures() && node.isVerified()))
+                        && !hasStartedReads.getAndSet(true)) {
+                    reads.start();
+                }
+                if (isDue) {
+                    gate.open();
+                    break;
+                }
             }
             Thread.sleep(POLL_MILLIS);
         }
@@ -132,7 +232,7 @@ final class Readiness {
     }
 
     private StartupProgress progress(List<PeerStatus> peers, Set<NodeId> runningMembers) {
-        long now = transport.shards().getFirst().environment().nanos();
+        long now = nanos();
         return new StartupProgress(
                 peers.stream().map(peer -> connectionState(peer, runningMembers)).toList(),
                 node.mayServeStrict(now),
@@ -140,7 +240,7 @@ final class Readiness {
                         && node.healthOf(node.self()) != Health.STARTING
                         && areSupportedFeaturesEnabled()
                         && !removalWatcher.isRegistrationPending(),
-                node.isVerified());
+                node.isVerified() && reads.obstacle() == null);
     }
 
     private static ConnectionState connectionState(PeerStatus peer, Set<NodeId> runningMembers) {
@@ -162,12 +262,13 @@ final class Readiness {
         // this node has learned of the upgrade.
         boolean isUpgradePending =
                 Arrays.stream(ClusterVersion.values())
-                        .anyMatch(version ->
-                                !node.metadata().supports(version)
-                                        && node.allSupport(version, List.of()));
+                                .anyMatch(version ->
+                                        !node.metadata().supports(version)
+                                                && node.allSupport(version, List.of()))
+                        && !node.metadata().needsOperatorToUpgrade();
         boolean isClusterTimePending =
                 node.clusterMillis() == Value.NO_TIME
                         && node.metadata().supports(ClusterVersion.V0_3);
-        return !isUpgradePending && !isClusterTimePending;
+        return !isUpgradePending && !node.metadata().isDrainingHints() && !isClusterTimePending;
     }
 }

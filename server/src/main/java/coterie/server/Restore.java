@@ -206,7 +206,8 @@ public final class Restore {
                                 oldMetadata.lease(),
                                 MemberDirectories.NONE,
                                 oldMetadata.losses().withoutDamage(),
-                                oldMetadata.version())
+                                oldMetadata.version(),
+                                oldMetadata.isDrainingHints())
                         .apply(new Command.NewGeneration(epoch))
                         .state();
         for (BackupFile backup : byNode.values()) {

@@ -143,8 +143,7 @@ public final class Server {
         this.joinHandler = new JoinHandler(clusterId, node, node, metadataService::readSnapshot);
         this.removalWatcher = createRemovalWatcher(shards.getFirst(), storage, bootstrap, host);
         this.shardWatcher = new ShardWatcher(node, stores, gate);
-        this.readiness =
-                new Readiness(node, transport, gate, removalWatcher, bootstrap.isBootstrapping());
+        this.readiness = new Readiness(node, transport, gate, removalWatcher, bootstrap);
         this.gcMetrics = NodeMetrics.registerJvm(registry);
         this.spans = Spans.of(settings.telemetry(), identity.id());
         this.http = createHttpListener(apiDependencies(clusterId, storage, registry));
@@ -421,7 +420,7 @@ public final class Server {
     }
 
     /**
-     * Waits until the node is {@linkplain Readiness ready}, and starts accepting requests.
+     * Waits until the node {@linkplain Readiness may accept requests}, and starts accepting them.
      *
      * @return false if the node turned out not to be a member
      */
@@ -436,6 +435,11 @@ public final class Server {
             timeline.onReady();
         }
         return isReady;
+    }
+
+    /** See {@link Readiness#awaitServing}. */
+    boolean awaitServing() throws InterruptedException {
+        return awaitReady() && readiness.awaitServing();
     }
 
     /** See {@link PeerTransport#simulate}. */

@@ -12,7 +12,8 @@ import java.util.List;
  *     is bootstrapping and does not need one yet
  * @param hasLeaseAndFeatures whether it has a ring lease, has registered its data directory, and
  *     has enabled every feature that all members support
- * @param isVerified whether its peers have confirmed that it has all its earlier writes
+ * @param isVerified whether its peers have confirmed that it has all its earlier writes, and
+ *     default reads succeed
  */
 record StartupProgress(
         List<ConnectionState> peers,

@@ -166,8 +166,21 @@ public final class Supervisor {
         return awaitReady(Set.of());
     }
 
+    /** Also waits until requests with the default settings succeed. */
+    public boolean awaitServing() throws InterruptedException {
+        return awaitAcrossRestarts(Server::awaitServing);
+    }
+
     boolean awaitReady(Set<NodeId> running) throws InterruptedException {
-        for (Server awaited = server; !awaited.awaitReady(running); awaited = server) {
+        return awaitAcrossRestarts(awaited -> awaited.awaitReady(running));
+    }
+
+    private interface Wait {
+        boolean succeedsOn(Server awaited) throws InterruptedException;
+    }
+
+    private boolean awaitAcrossRestarts(Wait wait) throws InterruptedException {
+        for (Server awaited = server; !wait.succeedsOn(awaited); awaited = server) {
             synchronized (this) {
                 while (isRestarting) {
                     wait();

@@ -25,6 +25,9 @@ public final class UpgradeCommand implements Subcommand {
 
     private static final String PATH = "/v1/cluster/upgrade";
 
+    /** The most that a node allows, because it first waits for hints and repairs. */
+    private static final String TIMEOUT_MILLIS = "60000";
+
     @Mixin private final ClientOptions client = new ClientOptions();
 
     @Option(
@@ -47,12 +50,13 @@ public final class UpgradeCommand implements Subcommand {
                                 .formatted(nodeVersion, ClusterVersion.LATEST.label()));
             }
             upgrade =
-                    api.request("POST", PATH, Map.of(), new byte[0])
+                    api.bulkRequest("POST", PATH, Map.of(ApiClient.TIMEOUT_HEADER, TIMEOUT_MILLIS))
                             .requireSuccess()
                             .as(JsonNode.class);
         }
         try (StandardOutput console = new StandardOutput()) {
             console.line(UpgradeText.of(upgrade));
+            UpgradeText.changedBuckets(upgrade).forEach(console::line);
         }
         return 0;
     }

@@ -71,7 +71,7 @@ final class BucketRestore implements RestoreTarget {
     static JsonNode propertiesOf(BackupManifest manifest, String bucket) {
         try {
             JsonNode stored = manifest.buckets().getOrDefault(bucket, DEFAULT_PROPERTIES);
-            return toJson(BucketRoutes.parseProperties(stored, 0));
+            return toJson(BucketRoutes.parseProperties(stored, BucketProperties.DEFAULT, 0));
         } catch (RequestRejectedException e) {
             throw (ProblemException)
                     new ProblemException(

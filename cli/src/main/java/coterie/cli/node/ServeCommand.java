@@ -21,8 +21,8 @@ import picocli.CommandLine.Mixin;
         name = "serve",
         description = {
             "Runs one node until it receives SIGINT or SIGTERM.",
-            "A new node needs 'bootstrap' first, or --join. It prints 'ready URL' when it accepts"
-                    + " requests.",
+            "A new node needs 'bootstrap' first, or --join. It prints 'ready URL' once a read and"
+                    + " a write with the default settings succeed.",
             "Every setting can also be given in a file (--config) or in the environment:"
                     + " --storage.shards is storage.shards in the file, and COTERIE_STORAGE_SHARDS in"
                     + " the environment. Options override the environment, which overrides the file."
@@ -55,7 +55,7 @@ public final class ServeCommand implements Subcommand {
             Supervisor supervisor =
                     Supervisor.start(configuration.identity(), configuration.settings(), host);
             running.set(supervisor);
-            if (supervisor.awaitReady()) {
+            if (supervisor.awaitServing()) {
                 Logging.flush();
                 System.out.println("ready " + supervisor.server().url());
                 System.out.flush();

@@ -1,6 +1,7 @@
 package coterie.cli.output;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Describes the response of {@code /v1/cluster/upgrade}. */
@@ -15,11 +16,35 @@ public final class UpgradeText {
         }
         List<String> members =
                 upgrade.path("waitingFor").valueStream().map(JsonNode::asText).toList();
+        if (version.equals(upgrade.path("nodeVersion").asText())) {
+            return "the upgrade to %s becomes final once all hints and repairs are done%s"
+                    .formatted(
+                            version,
+                            members.isEmpty()
+                                    ? ""
+                                    : "; unreachable: " + String.join(", ", members));
+        }
         String nextStep =
                 members.isEmpty()
                         ? "when you need no rollback, run 'coterie upgrade --finalize'"
                         : "unreachable or not upgraded: " + String.join(", ", members);
         return "the upgrade from %s to %s is not final; %s"
                 .formatted(version, upgrade.path("nodeVersion").asText(), nextStep);
+    }
+
+    /** Says which buckets the upgrade makes strict, and how to avoid that. */
+    public static List<String> changedBuckets(JsonNode upgrade) {
+        if (!upgrade.has("becomingStrict")) {
+            return List.of();
+        }
+        List<String> lines = new ArrayList<>();
+        lines.add("once it is final, the quorum of these buckets is strict instead of sloppy:");
+        lines.add("  all buckets without properties");
+        upgrade.path("becomingStrict").forEach(bucket -> lines.add("  " + bucket.asText()));
+        lines.add(
+                "to keep fallbacks in a bucket, run 'coterie bucket NAME --quorum sloppy' afterwards");
+        lines.add(
+                "to keep its requests within their region, run 'coterie bucket NAME --quorum local' beforehand");
+        return lines;
     }
 }

@@ -36,7 +36,7 @@ record AdviceQuery(Advice.Goal goal, @Nullable String bucket, boolean namesDelay
                         ? parseBucket(text(parameters, "bucket", ""), mayRead)
                         : null;
         BucketProperties properties =
-                bucket == null ? BucketProperties.DEFAULT : cluster.metadata().bucket(bucket);
+                bucket == null ? cluster.metadata().defaults() : cluster.metadata().bucket(bucket);
         return new AdviceQuery(
                 new Advice.Goal(
                         ClusterRoutes.parseN(cluster, parameters.get("n"), properties),

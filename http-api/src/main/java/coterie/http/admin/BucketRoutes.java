@@ -128,6 +128,7 @@ public final class BucketRoutes {
                     BucketProperties values =
                             parseProperties(
                                     isPatch ? patchValues(bucket, fields) : fields,
+                                    cluster.metadata().defaults(),
                                     cluster.eligibleOwnerCount());
                     requireSupport(bucket, values);
                     Command.SetBucket set =
@@ -208,7 +209,8 @@ public final class BucketRoutes {
         Command.OnBucket command =
                 isSupported
                         ? new Command.RemoveBucket(bucket, dropsEarlierN)
-                        : new Command.SetBucket(bucket, BucketProperties.DEFAULT, dropsEarlierN);
+                        : new Command.SetBucket(
+                                bucket, cluster.metadata().defaults(), dropsEarlierN);
         proposer.changeBucket(exchange, command, timeoutNanos, (_, _) -> exchange.end(204));
     }
 
@@ -253,7 +255,8 @@ public final class BucketRoutes {
     }
 
     /** Omitted properties take their defaults. */
-    public static BucketProperties parseProperties(JsonNode document, int memberCount) {
+    public static BucketProperties parseProperties(
+            JsonNode document, BucketProperties defaults, int memberCount) {
         for (Map.Entry<String, JsonNode> field : document.properties()) {
             if (!FIELDS.contains(field.getKey())) {
                 throw RequestRejectedException.badRequest(
@@ -263,7 +266,7 @@ public final class BucketRoutes {
                                 + FIELDS);
             }
         }
-        BucketProperties defaults = BucketProperties.DEFAULT;
+
         JsonNode n = document.get("n");
         if (n != null && !n.isInt()) {
             throw invalidField("n", n, "a number from 1 to " + StoredRecord.MAX_REPLICA_COUNT);

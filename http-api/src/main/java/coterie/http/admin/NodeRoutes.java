@@ -136,8 +136,8 @@ public final class NodeRoutes {
                 () -> status.corruption().setAside().size());
         meters.gauge(
                 "coterie.ready",
-                "1 while the node accepts requests for values",
-                () -> gate.closedReason() == null ? 1 : 0);
+                "1 while the node can serve requests for values",
+                () -> gate.notReadyReason() == null ? 1 : 0);
     }
 
     private void registerSlowReadMetrics() {
@@ -183,7 +183,7 @@ public final class NodeRoutes {
                 status.version(),
                 ProcessHandle.current().pid(),
                 status.uptime().toSeconds(),
-                gate.closedReason() == null,
+                gate.notReadyReason() == null,
                 storage(shards),
                 meter.responseCounts(),
                 repairRoutes.hintTargets(),
@@ -239,7 +239,7 @@ public final class NodeRoutes {
                     "healthy is '" + healthy + "', but must be true or false");
         }
         Health health = cluster.healthOf(cluster.self());
-        String reason = gate.closedReason();
+        String reason = gate.notReadyReason();
         if (reason == null && healthy.equals("true") && health != Health.HEALTHY) {
             reason = "the node's health is " + Json.enumLabel(health) + "; prefer another node";
         }

@@ -230,7 +230,7 @@ public record QuorumRoutes(ClusterView cluster, ClusterChanges changes, ReportRo
                 healthy.metadata().buckets().entrySet().stream()
                         .filter(bucket -> isCompared.test(bucket.getKey()))
                         .map(Map.Entry::getValue);
-        return Stream.concat(Stream.of(BucketProperties.DEFAULT), configured)
+        return Stream.concat(Stream.of(healthy.metadata().defaults()), configured)
                 .map(bucket -> FaultTolerance.of(healthy, bucket))
                 .distinct()
                 .toList();

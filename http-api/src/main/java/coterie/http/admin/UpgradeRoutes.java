@@ -1,5 +1,6 @@
 package coterie.http.admin;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
@@ -13,6 +14,8 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Handles {@code /v1/cluster/upgrade}: shows the state of an upgrade, and makes it final. */
 public record UpgradeRoutes(
@@ -22,12 +25,15 @@ public record UpgradeRoutes(
      * The state of the upgrade to the responding node's version.
      *
      * @param waitingFor the members that are unreachable or run an older version
+     * @param becomingStrict the buckets with properties whose quorum the upgrade changes from
+     *     sloppy to strict; absent if it changes none, not even the default
      */
     public record Document(
             String clusterVersion,
             String nodeVersion,
             @JsonProperty("final") boolean isFinal,
-            List<String> waitingFor) {}
+            List<String> waitingFor,
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> becomingStrict) {}
 
     public void get(HttpExchange exchange) {
         exchange.sendJson(200, describe(cluster.metadata()));
@@ -38,6 +44,11 @@ public record UpgradeRoutes(
         Document upgrade = describe(state);
         if (upgrade.isFinal()) {
             exchange.sendJson(200, upgrade);
+            return;
+        }
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+        if (state.supports(ClusterVersion.LATEST)) {
+            respondOnceFinal(exchange, timeoutNanos);
             return;
         }
         if (!upgrade.waitingFor().isEmpty()) {
@@ -52,25 +63,54 @@ public record UpgradeRoutes(
         proposer.propose(
                 exchange,
                 new Command.Upgrade(ClusterVersion.LATEST, state.membership().epoch()),
-                HeaderValues.timeoutNanos(exchange.headers()),
+                timeoutNanos,
                 "the cluster's version",
                 committed -> {
                     if (!committed.supports(ClusterVersion.LATEST)) {
                         throw conflict("the ring changed meanwhile; try again");
                     }
-                    exchange.sendJson(200, describe(committed));
+                    respondOnceFinal(exchange, timeoutNanos);
+                });
+    }
+
+    private void respondOnceFinal(HttpExchange exchange, long timeoutNanos) {
+        proposer.awaitMetadata(
+                exchange,
+                ClusterMetadata::isUpgradeFinal,
+                timeoutNanos,
+                _ -> {
+                    Document upgrade = describe(cluster.metadata());
+                    if (upgrade.isFinal()) {
+                        exchange.sendJson(200, upgrade);
+                    } else {
+                        exchange.sendProblem(
+                                Problem.notReady(
+                                        "the upgrade can no longer be rolled back, and becomes final by itself once all members are up, and their hints and repairs are done; see 'coterie status'"));
+                    }
                 });
     }
 
     private Document describe(ClusterMetadata state) {
-        boolean isFinal = state.supports(ClusterVersion.LATEST);
+        boolean isFinal = state.isUpgradeFinal();
         List<String> waitingFor =
                 state.membership().states().keySet().stream()
                         .filter(member -> !isFinal && !isUpgraded(member))
                         .map(NodeId::value)
                         .toList();
         return new Document(
-                state.version().label(), ClusterVersion.LATEST.label(), isFinal, waitingFor);
+                state.version().label(),
+                ClusterVersion.LATEST.label(),
+                isFinal,
+                waitingFor,
+                state.isStrictByDefault() ? null : becomingStrict(state));
+    }
+
+    private static List<String> becomingStrict(ClusterMetadata state) {
+        return state.buckets().entrySet().stream()
+                .filter(bucket ->
+                        !bucket.getValue().equals(bucket.getValue().strictIfOverlapping()))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     private boolean isUpgraded(NodeId member) {

@@ -10,6 +10,7 @@ public final class ReadinessGate {
 
     private volatile @Nullable String closedReason;
     private volatile Supplier<@Nullable String> suspension = () -> null;
+    private volatile Supplier<@Nullable String> obstacle = () -> null;
     private volatile boolean draining;
     private boolean isPermanentlyClosed;
     private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
@@ -70,6 +71,19 @@ public final class ReadinessGate {
         suspension = reason;
     }
 
+    /**
+     * Makes the node not ready, although it accepts requests, while the supplier returns a reason.
+     */
+    public void reportNotReadyWhile(Supplier<@Nullable String> reason) {
+        obstacle = reason;
+    }
+
+    /** Why a request with the default settings would fail, or null if the node is ready. */
+    public @Nullable String notReadyReason() {
+        String reason = closedReason();
+        return reason != null ? reason : obstacle.get();
+    }
+
     /** Whether the gate has opened and not closed since. It may be suspended. */
     public boolean isOpen() {
         return closedReason == null;
@@ -89,7 +103,7 @@ public final class ReadinessGate {
         return draining;
     }
 
-    /** Throws {@link RequestRejectedException} unless the node is ready. */
+    /** Throws {@link RequestRejectedException} unless the node accepts requests. */
     public void requireOpen(HttpExchange exchange) {
         String reason = closedReason();
         if (reason != null) {

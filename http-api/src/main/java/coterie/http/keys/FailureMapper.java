@@ -40,19 +40,29 @@ final class FailureMapper {
                             ProblemCode.INSUFFICIENT_STORAGE,
                             "too many replicas have a full disk: nothing was written;"
                                     + " delete data or add disk space");
-            case Failure.NotReady notReady -> Problem.notReady(notReady.reason());
+            case Failure.NotReady notReady -> notReady(notReady.reason(), isWrite);
             case Failure.NoLease noLease ->
-                    Problem.notReady(
-                            "the ring lease of "
-                                    + noLease.node()
-                                    + " has expired because it cannot reach a majority of the"
-                                    + " voters: restore that majority, try another node, or use a"
-                                    + " sloppy quorum"
-                                    + (isWrite ? "; nothing was written" : ""));
+                    notReady(describe(noLease) + (isWrite ? "; nothing was written" : ""), isWrite);
             case Failure.Contended contention -> contended(contention.key(), isWrite);
             case Failure.UnknownMember unknown ->
                     Problem.notFound("there is no member '" + unknown.node() + "' in this cluster");
         };
+    }
+
+    private static Problem notReady(String reason, boolean isWrite) {
+        return isWrite
+                ? Problem.notReady(reason).with("outcome", "not-applied")
+                : Problem.notReady(reason);
+    }
+
+    private static String describe(Failure.NoLease noLease) {
+        return "the ring lease of "
+                + noLease.node()
+                + " has expired because it cannot reach "
+                + (noLease.unreachableVoters().isEmpty()
+                        ? "a majority of the voters"
+                        : "the voters " + noLease.unreachableVoters())
+                + ": restore a majority, try another node, or use a sloppy quorum";
     }
 
     /**
@@ -71,7 +81,7 @@ final class FailureMapper {
                 ? problem.withAdvice(
                         "a session requires a majority of the key's primaries: try another node."
                                 + " To give up the session, retry without"
-                                + " Coterie-Consistency to allow fallback nodes, and send"
+                                + " Coterie-Consistency and with Coterie-Quorum: sloppy, and send"
                                 + " Coterie-Context to avoid older values of this key")
                 : problem;
     }

@@ -134,7 +134,9 @@ class RequestFuzzTest {
         fuzzJson(LockBody::parseToken, "{'token':17}");
         fuzzJson(body -> MemberPatch.of(Json.parseObject(body)), "{'weight':2,'zone':'a'}");
         fuzzJson(
-                body -> BucketRoutes.parseProperties(Json.parseObject(body), 3),
+                body ->
+                        BucketRoutes.parseProperties(
+                                Json.parseObject(body), BucketProperties.DEFAULT, 3),
                 "{'n':3,'r':2,'w':'all','quorum':'strict','conflict':'siblings','ttl':'1h','changes':'7d'}");
         fuzzJson(
                 body -> TokenRoutes.parseCredential("a", Json.parseObject(body)),

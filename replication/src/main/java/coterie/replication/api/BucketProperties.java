@@ -76,8 +76,11 @@ public record BucketProperties(
                     3,
                     ReplicaCount.Symbolic.QUORUM,
                     ReplicaCount.Symbolic.QUORUM,
-                    Quorum.Kind.SLOPPY,
+                    Quorum.Kind.STRICT,
                     Conflict.SIBLINGS);
+
+    /** The same before cluster version 0.10. Stored metadata logs replay with it. */
+    public static final BucketProperties SLOPPY_DEFAULT = DEFAULT.withKind(Quorum.Kind.SLOPPY);
 
     /**
      * @throws IllegalArgumentException if n, r, w or another property is out of range
@@ -172,6 +175,21 @@ public record BucketProperties(
     /** Returns a copy with this change feed retention and id, where 0 ms means no feed. */
     public BucketProperties withFeed(long millis, long id) {
         return with(copy -> copy.setFeed(millis, id));
+    }
+
+    public BucketProperties withKind(Quorum.Kind newKind) {
+        return with(copy -> copy.kind = newKind);
+    }
+
+    /**
+     * What properties from before cluster version 0.10 become. Sloppy was the default then, so it
+     * cannot be told from a choice. With R + W > N, the user expects a read to see the last write,
+     * which only a strict quorum guarantees.
+     */
+    public BucketProperties strictIfOverlapping() {
+        return kind == Quorum.Kind.SLOPPY && r.resolve(n) + w.resolve(n) > n
+                ? withKind(Quorum.Kind.STRICT)
+                : this;
     }
 
     public BucketProperties withOverwrite(boolean isOn) {

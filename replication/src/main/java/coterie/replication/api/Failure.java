@@ -158,8 +158,13 @@ public sealed interface Failure
      * write had no effect.
      *
      * @param node the node without a lease
+     * @param unreachableVoters those that the node cannot reach; not sent to other nodes
      */
-    record NoLease(NodeId node) implements Failure {}
+    record NoLease(NodeId node, List<NodeId> unreachableVoters) implements Failure {
+        public NoLease(NodeId node) {
+            this(node, List.of());
+        }
+    }
 
     /** The request names a node that is not a member of the cluster. */
     record UnknownMember(NodeId node) implements Failure {}

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param after the key after which to begin, or null
  * @param limit the maximum number of keys, 1 to {@link #MAX_LIMIT}
  * @param n the N with which the keys were written, or null for the bucket's
- * @param r how many of the bucket's primaries must respond, capped at their number; null to accept
- *     a partial listing
+ * @param r how many of the bucket's primaries must respond, capped at their number; null for the
+ *     bucket's, which a listing need not meet unless R + W > N and only primaries count
  * @param kind selects the preference list if there are several regions; null for the bucket's
  * @param timeoutNanos the timeout
  */
@@ -82,6 +82,10 @@ public record ListRequest(
     public ListRequest forDelete() {
         return new ListRequest(
                 bucket, prefix, after, limit, n, r, kind, timeoutNanos, Purpose.DELETE);
+    }
+
+    public ListRequest withTimeout(long nanos) {
+        return new ListRequest(bucket, prefix, after, limit, n, r, kind, nanos, purpose);
     }
 
     public boolean needsOverlap() {

@@ -333,7 +333,7 @@ final class FeedPass extends Operation<FeedOutcome> {
         if (failure != null && !hasCursorAdvanced) {
             finish(failure);
         } else if (!shard().mayServeStrict()) {
-            finish(new Failure.NoLease(shard().self()));
+            finish(shard().noLease());
         } else {
             boolean isCaughtUp = isAtEnd && sources.intersectsEveryMajority(completeShards);
             FeedCursor nextCursor =

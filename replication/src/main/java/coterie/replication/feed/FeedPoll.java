@@ -73,7 +73,7 @@ public final class FeedPoll extends Operation<FeedOutcome> {
         if (bucket.feedId() == 0) {
             finish(FeedOutcome.Rejection.NO_FEED);
         } else if (!shard().mayServeStrict()) {
-            finish(new Failure.NoLease(shard().self()));
+            finish(shard().noLease());
         } else if (nowMillis == Value.NO_TIME) {
             finish(
                     new Failure.NotReady(

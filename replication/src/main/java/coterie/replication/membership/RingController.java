@@ -333,6 +333,7 @@ public final class RingController {
 
     private boolean isUpgradeDue(ClusterMetadata state) {
         return !state.supports(ClusterVersion.LATEST)
+                && !state.needsOperatorToUpgrade()
                 && state.membership().pendingChange() == null
                 && metadataLog.allSupport(ClusterVersion.LATEST, List.of());
     }

@@ -127,6 +127,12 @@ public final class Coordinator {
         if (quorum == null) {
             listener.accept(
                     invalidQuorum(request.n(), request.r(), bucket.r(), bucket, memberCount));
+        } else if (shard.shouldAwaitLease(quorum.kind())) {
+            shard.awaitLease(
+                    quorum.kind(),
+                    request.timeoutNanos(),
+                    listener,
+                    nanos -> get(request.withTimeout(nanos), listener));
         } else if (checkLease(shard, quorum, listener)
                 && shard.requestLimiter().admitOrReject(listener)) {
             QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), request.n());
@@ -264,7 +270,7 @@ public final class Coordinator {
             return true;
         }
         shard.recordEvent(Event.LEASE_MISSING);
-        listener.accept(new Failure.NoLease(shard.self()));
+        listener.accept(shard.noLease());
         return false;
     }
 
@@ -298,6 +304,12 @@ public final class Coordinator {
         if (quorum == null) {
             listener.accept(
                     invalidQuorum(options.n(), options.w(), bucket.w(), bucket, memberCount));
+        } else if (shard.shouldAwaitLease(quorum.kind())) {
+            shard.awaitLease(
+                    quorum.kind(),
+                    request.timeoutNanos(),
+                    listener,
+                    nanos -> put(request.withTimeout(nanos), listener));
         } else if (checkLease(shard, quorum, listener)
                 && shard.requestLimiter().admitOrReject(listener)) {
             Consumer<WriteOutcome> trackedListener =

@@ -171,7 +171,7 @@ public final class Outage {
         return firstObstacle(bucket, partition, true);
     }
 
-    /** Returns null if puts, overwrites and deletes in the partition succeed. */
+    /** Returns null if writes succeed. An overwrite or a delete may need a read as well. */
     public @Nullable Obstacle toWrite(BucketProperties bucket, PartitionId partition) {
         return firstObstacle(bucket, partition, false);
     }
@@ -209,6 +209,14 @@ public final class Outage {
             BucketProperties bucket, PartitionId partition, String region) {
         QuorumRules rules = rules(bucket, region);
         QuorumSpec quorum = rules.forRead(ownQuorum(rules, bucket.r()));
+        if (rules.promisesOverlap(quorum)) {
+            quorum =
+                    new QuorumSpec(
+                            quorum.n(),
+                            quorum.count(),
+                            quorum.kind(),
+                            quorum.extras().stream().map(extra -> extra.requiredIf(true)).toList());
+        }
         PreferenceList list = writeLists(partition, quorum.n(), quorum, region).getFirst();
         Predicate<NodeId> isRefilling = node -> limits.isRefilling(node, partition);
         Obstacle obstacle =

@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  *       writes also meet those settings, which other nodes may still use.
  * </ol>
  *
- * <p>These quorums are only {@linkplain ExtraQuorum expected}, so they cost no availability. The
- * exception is that of a ring change: while the replicas change, a strict request requires both the
- * old and the new ones.
+ * <p>These quorums are only {@linkplain ExtraQuorum expected}. A read that lacks one fails if its
+ * settings {@linkplain #promisesOverlap promise} that it sees every acknowledged write, and is
+ * partial otherwise. While the replicas change, any strict request requires both the old and the
+ * new ones.
  *
  * @param memberCount the number of nodes in the request's preference list
  * @param changesEnd false before cluster version 0.7, where requiring more could last for ever
@@ -42,6 +43,43 @@ public record QuorumRules(
                 shard.placement().listSize(kind),
                 shard.rings().metadata().supports(ClusterVersion.V0_7),
                 requestedN != null);
+    }
+
+    /**
+     * Whether the read's settings promise that it sees every write with the bucket's w: only
+     * primaries count, and R + W > N.
+     */
+    public boolean promisesOverlap(QuorumSpec read) {
+        Quorum own = read.resolve(memberCount);
+        return !own.isSloppy() && own.required() >= bucket.w().overlap(own.n());
+    }
+
+    /**
+     * The same for the read that is part of a write. A client that lowers W wants the write to
+     * succeed with fewer replicas.
+     *
+     * @param r null unless the request names one
+     */
+    boolean promisesOverlap(QuorumSpec write, @Nullable ReplicaCount r) {
+        QuorumSpec read = ownRead(write, r);
+        Quorum own = read.resolve(memberCount);
+        return promisesOverlap(read)
+                && own.required() + write.resolve(memberCount).required() > own.n();
+    }
+
+    /**
+     * The same for a listing or a range read, from the options that the request names. A lower N is
+     * no promise, because clients name it only to learn whether keys with that N may be missing.
+     */
+    public boolean promisesOverlap(
+            @Nullable Integer n, @Nullable ReplicaCount r, Quorum.Kind kind) {
+        int ownN = Objects.requireNonNullElse(n, bucket.n());
+        return ownN >= Math.min(bucket.n(), memberCount)
+                && promisesOverlap(
+                        new QuorumSpec(
+                                ownN,
+                                Objects.requireNonNullElse(r, bucket.r()).cappedAt(ownN),
+                                kind));
     }
 
     /** For a read that only returns the key. */
@@ -112,8 +150,7 @@ public record QuorumRules(
      * @param r null unless the request names one
      */
     QuorumSpec forPrecedingRead(QuorumSpec write, @Nullable ReplicaCount r) {
-        ReplicaCount count = r != null ? r : defaultR(write);
-        QuorumSpec read = new QuorumSpec(write.n(), count.cappedAt(write.n()), write.kind());
+        QuorumSpec read = ownRead(write, r);
         // The node that has forwarded the write may know of a change that this one does not.
         for (ExtraQuorum extra : write.extras()) {
             read =
@@ -123,6 +160,11 @@ public record QuorumRules(
                                     : ExtraQuorum.overlapping(extra.n(), extra.count()));
         }
         return forReplacingRead(read, r != null);
+    }
+
+    private QuorumSpec ownRead(QuorumSpec write, @Nullable ReplicaCount r) {
+        ReplicaCount count = r != null ? r : defaultR(write);
+        return new QuorumSpec(write.n(), count.cappedAt(write.n()), write.kind());
     }
 
     ReplicaCount defaultR(QuorumSpec write) {
@@ -179,7 +221,7 @@ public record QuorumRules(
     }
 
     /**
-     * Operators change w to get through an outage, so a change of w alone must fail nothing. A
+     * Operators change w to get through an outage, so a change of w alone must fail no write. A
      * session requires only majorities.
      */
     private boolean mayRequire(int earlierN, QuorumSpec quorum) {

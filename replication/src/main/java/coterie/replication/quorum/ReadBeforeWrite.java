@@ -88,11 +88,18 @@ final class ReadBeforeWrite {
         if (r == null && !request.options().overwrites()) {
             r = rules.defaultR(quorum); // a session's put must follow only the session's writes
         }
-        // Outside a session, the write needs only W, so a read that misses R must leave it time.
+        ReadPurpose purpose =
+                isSession
+                        ? ReadPurpose.REPLACE_IN_SESSION
+                        : rules.promisesOverlap(quorum, r)
+                                ? ReadPurpose.FIND_ALL
+                                : ReadPurpose.REPLACE;
+        // A write that continues without a complete read needs time of its own.
+        long readNanos = purpose == ReadPurpose.REPLACE ? timeoutNanos / 2 : timeoutNanos;
         coordinator.read(
-                request.precedingRead(null, quorum, isSession ? timeoutNanos : timeoutNanos / 2),
+                request.precedingRead(null, quorum, readNanos),
                 rules.forPrecedingRead(quorum, r),
-                isSession ? ReadPurpose.REPLACE_IN_SESSION : ReadPurpose.REPLACE,
+                purpose,
                 onSuccess(this::supersede));
     }
 

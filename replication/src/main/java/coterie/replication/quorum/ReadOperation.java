@@ -108,7 +108,9 @@ public final class ReadOperation extends Operation<ReadOutcome>
     }
 
     public void start() {
-        if (!membersBehind.isEmpty() && !quorum.isSloppy() && purpose.needsQuorum()) {
+        if (!membersBehind.isEmpty()
+                && !quorum.isSloppy()
+                && (purpose.needsQuorum() || purpose == ReadPurpose.FIND_ALL)) {
             finish(
                     new Failure.NotReady(
                             ("a ring change has continued without %s. Until those members have"
@@ -240,12 +242,32 @@ public final class ReadOperation extends Operation<ReadOutcome>
                 && exportSets.stream().allMatch(set -> set.isCoveredBy(round::stateOf));
     }
 
-    private void writeBackAndRespond() {
-        boolean isComplete =
+    /** Whether the read has every quorum that it needs or expects. */
+    private boolean isComplete() {
+        // If corruption has hit every replica, none is verified. A write must still be able to
+        // replace the key.
+        boolean hasOwnQuorum =
                 round.progress() == QuorumProgress.MET
-                        && round.uncoveredSets().isEmpty()
-                        && (membersBehind.isEmpty()
-                                || (quorum.isSloppy() && quorum.extras().isEmpty()));
+                        || (purpose == ReadPurpose.FIND_ALL && round.areRequiredSetsCovered());
+        return hasOwnQuorum
+                && round.uncoveredSets().isEmpty()
+                && (membersBehind.isEmpty() || (quorum.isSloppy() && quorum.extras().isEmpty()));
+    }
+
+    private boolean mustBeComplete() {
+        BucketProperties bucket = shard().rings().bucketProperties(request.key().bucket());
+        return purpose == ReadPurpose.FIND_ALL
+                || (purpose.needsQuorum()
+                        && QuorumRules.of(shard(), bucket, quorum.kind(), request.n())
+                                .promisesOverlap(quorum));
+    }
+
+    private void writeBackAndRespond() {
+        boolean isComplete = isComplete();
+        if (!isComplete && mustBeComplete()) {
+            fail();
+            return;
+        }
         boolean lacksOnlyOverlap =
                 !isComplete && round.progress() == QuorumProgress.MET && round.hasEnoughPrimaries();
         ReadOutcome.Read result =
@@ -285,7 +307,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
             respond(result);
         } else {
             shard().recordEvent(Event.LEASE_MISSING);
-            respond(new Failure.NoLease(shard().self()));
+            respond(shard().noLease());
         }
     }
 
@@ -320,7 +342,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
                         waitScope == WaitScope.NOTHING
                                 ? Event.REQUEST_TIMED_OUT
                                 : Event.QUORUM_IMPOSSIBLE);
-        respond(round.quorumNotMet(Failure.Outcome.NOTHING_DONE));
+        respond(round.incompleteRead(shard()::isReachable));
     }
 
     private void respond(ReadOutcome outcome) {

@@ -16,6 +16,12 @@ public enum ReadPurpose {
      */
     FIND_LOSS,
 
+    /**
+     * A write or a listing relies on it to have found every acknowledged value. It fails otherwise,
+     * but neither writes back nor repairs.
+     */
+    FIND_ALL,
+
     /** Any other write replaces it. */
     REPLACE,
 

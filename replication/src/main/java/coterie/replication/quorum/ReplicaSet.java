@@ -1,13 +1,18 @@
 package coterie.replication.quorum;
 
 import coterie.replication.api.ExtraQuorum;
+import coterie.replication.api.Failure;
+import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
+import coterie.ring.Target;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +54,24 @@ public record ReplicaSet(Quorum quorum, List<NodeId> primaries, List<NodeId> fal
         int verified = count(states, ReplicaState.OK);
         return verified >= quorum.required()
                 || verified + count(states, ReplicaState.UNVERIFIED) == quorum.n();
+    }
+
+    /** The failure of a read that has stopped waiting for this set's quorum. */
+    public Failure.QuorumNotMet quorumNotMet(
+            Function<NodeId, @Nullable ReplicaState> states, Predicate<NodeId> isReachable) {
+        List<ReplicaReport> reports = new ArrayList<>(primaries.size());
+        for (NodeId primary : primaries) {
+            ReplicaState state = states.apply(primary);
+            if (state == null || state == ReplicaState.PENDING) {
+                state = isReachable.test(primary) ? ReplicaState.TIMEOUT : ReplicaState.UNREACHABLE;
+            }
+            reports.add(new ReplicaReport(Target.primary(primary), state));
+        }
+        return new Failure.QuorumNotMet(
+                quorum.required(),
+                count(states, ReplicaState.OK),
+                reports,
+                Failure.Outcome.NOTHING_DONE);
     }
 
     int count(Function<NodeId, @Nullable ReplicaState> states, ReplicaState state) {

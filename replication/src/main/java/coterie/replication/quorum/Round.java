@@ -434,6 +434,22 @@ public final class Round {
     }
 
     /**
+     * The failure of a read, with the counts of the first required or expected set that lacks its
+     * quorum. A read does not wait for an expected node that is down or silent, so this names such
+     * nodes even if they were never contacted.
+     */
+    public Failure.QuorumNotMet incompleteRead(Predicate<NodeId> isReachable) {
+        if (progress() != QuorumProgress.MET) {
+            return quorumNotMet(Failure.Outcome.NOTHING_DONE);
+        }
+        return expectedSets.stream()
+                .filter(set -> set.count(this::stateOf, ReplicaState.OK) < set.quorum().required())
+                .findFirst()
+                .map(set -> set.quorumNotMet(this::stateOf, isReachable))
+                .orElseGet(() -> quorumNotMet(Failure.Outcome.NOTHING_DONE));
+    }
+
+    /**
      * The failure of a write that nobody has applied. It blames full disks only if they alone
      * prevent the quorum.
      */
@@ -480,6 +496,11 @@ public final class Round {
 
     private Stream<ReplicaSet> allSets() {
         return Stream.concat(replicaSets.stream(), expectedSets.stream());
+    }
+
+    /** Whether every required set has its quorum, or responses from all its primaries. */
+    boolean areRequiredSetsCovered() {
+        return replicaSets.stream().allMatch(set -> set.isCoveredBy(this::stateOf));
     }
 
     /** Whether the request's own quorum is met without fallbacks. */

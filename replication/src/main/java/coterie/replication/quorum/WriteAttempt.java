@@ -276,12 +276,17 @@ final class WriteAttempt {
                 onSuccess(read -> restartWith(read.siblings())));
     }
 
-    /** The request's R can lower the quorum. A higher one is only expected, like the overlap. */
+    /**
+     * The request's R can lower the quorum. Unless it promises an overlap, a higher one is only
+     * expected.
+     */
     private void readForRemovals() {
         ReplicaCount r = request.options().r();
         ReplicaCount defaultR = rules().defaultR(quorum);
         QuorumSpec readQuorum =
-                r != null && r.resolve(quorum.n()) > defaultR.resolve(quorum.n())
+                r != null
+                                && r.resolve(quorum.n()) > defaultR.resolve(quorum.n())
+                                && !rules().promisesOverlap(quorum, r)
                         ? rules().forPrecedingRead(quorum, null)
                                 .with(ExtraQuorum.expected(quorum.n(), r))
                         : rules().forPrecedingRead(quorum, r);

@@ -36,6 +36,11 @@ public final class MissedChangeRepair {
 
     /** Starts the comparisons that the current metadata needs. */
     public void reconcile() {
+        // A comparison during a handover may miss its records, and the end of a handover begins no
+        // epoch.
+        if (!shard.placement().isRebalanceComplete()) {
+            epoch = null;
+        }
         if (!isPolling && !due().isEmpty()) {
             isPolling = true;
             shard.environment().schedule(POLL_NANOS, this::poll);

@@ -6,6 +6,8 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintBacklog;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -44,10 +46,14 @@ public final class OrdinaryLag {
         if (shard.trust().takeFallbackUse(member)) {
             requireComparison();
         } else if (!shard.placement().isInOtherRegion(member)) {
-            antiEntropy.pairs().stream()
-                    .filter(pair -> shard.placement().isInOtherRegion(pair.peer()))
-                    .forEach(pair -> requireComparison(pair, 0));
+            requireComparisonWithOtherRegions();
         }
+    }
+
+    public void requireComparisonWithOtherRegions() {
+        antiEntropy.pairs().stream()
+                .filter(pair -> shard.placement().isInOtherRegion(pair.peer()))
+                .forEach(pair -> requireComparison(pair, 0));
     }
 
     /** Called at a start and after a ring change. */
@@ -106,6 +112,13 @@ public final class OrdinaryLag {
                     long requiredAt = Objects.requireNonNull(requiredAtNanos.get(pair.partition()));
                     return session != null && session.startedAtNanos() - requiredAt > 0;
                 });
+    }
+
+    /** False for a stopped shard too, because its hints are out of sight. */
+    public boolean isKnownToBeZero() {
+        List<Lag> lags = new ArrayList<>();
+        report(lags::add);
+        return lags.isEmpty() && !shard.engine().isStopped();
     }
 
     public void report(Consumer<Lag> lags) {

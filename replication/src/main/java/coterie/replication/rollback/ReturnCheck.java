@@ -153,13 +153,16 @@ record ReturnCheck(
         } else {
             action = Action.HOLD;
         }
-        // One member may know of the rollback, and only another one of the purge.
+        // One member may know of the rollback, and only another one of the purge. A copy that has
+        // heard
+        // of a later purge therefore shares nothing for as long as a possible witness has not
+        // replied.
         boolean isQuarantined =
                 action != Action.SERVE
                         && !progress.hasServed
                         && !isAccepted
                         && (isFromThePast || purge != null)
-                        && progress.elapsedNanos < TIMEOUT_NANOS;
+                        && (progress.elapsedNanos < TIMEOUT_NANOS || (awaitsAll && purge != null));
         return new Verdict(
                 action,
                 null,

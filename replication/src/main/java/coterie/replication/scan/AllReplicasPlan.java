@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Queries all replicas, because an ordinary key that was written with a lower N is only on the
@@ -26,6 +27,7 @@ import java.util.function.Supplier;
  * @param requiresVerified whether only verified replicas count towards that quorum
  * @param expected computes the quorums without which the listing is partial, which is needed only
  *     after a failure
+ * @param requiresExpected whether the listing fails instead of being partial
  * @param writtenCount how many of the replicas receive new writes
  */
 record AllReplicasPlan(
@@ -33,11 +35,16 @@ record AllReplicasPlan(
         ReplicaSet required,
         boolean requiresVerified,
         Supplier<List<ReplicaSet>> expected,
+        boolean requiresExpected,
         int writtenCount)
         implements ListingPlan {
 
     static AllReplicasPlan of(
-            ListRequest request, QuorumRules rules, QuorumSpec required, PreferenceList list) {
+            ListRequest request,
+            QuorumRules rules,
+            QuorumSpec required,
+            PreferenceList list,
+            boolean mustBeComplete) {
         BucketProperties bucket = rules.bucket();
         int n = Math.min(Objects.requireNonNullElse(request.n(), bucket.n()), list.size());
         int largestN = bucket.earlierN().with(bucket.n()).with(n).values().getLast();
@@ -46,6 +53,7 @@ record AllReplicasPlan(
                 ReplicaSet.of(list, required),
                 request.r() != null || request.needsOverlap(),
                 () -> expectedSets(request, rules, required.kind(), list, n),
+                mustBeComplete,
                 rules.changesEnd() ? largestN : Math.max(n, bucket.n()));
     }
 
@@ -86,18 +94,26 @@ record AllReplicasPlan(
 
     @Override
     public boolean canSucceedWith(Map<NodeId, Boolean> responses) {
-        return hasQuorum(required, responses, requiresVerified);
+        return hasQuorum(required, responses, requiresVerified)
+                && (!requiresExpected || uncoveredSet(responses) == null);
+    }
+
+    @Override
+    public @Nullable ReplicaSet uncoveredSet(Map<NodeId, Boolean> responses) {
+        Map<NodeId, ReplicaState> states = new TreeMap<>();
+        responses.forEach((node, isVerified) ->
+                states.put(node, isVerified ? ReplicaState.OK : ReplicaState.UNVERIFIED));
+        return expected.get().stream()
+                .filter(set -> !set.isCoveredBy(states::get))
+                .findFirst()
+                .orElse(null);
     }
 
     @Override
     public Coverage coverageOf(Map<NodeId, Boolean> responses) {
-        Map<NodeId, ReplicaState> states = new TreeMap<>();
-        responses.forEach((node, isVerified) ->
-                states.put(node, isVerified ? ReplicaState.OK : ReplicaState.UNVERIFIED));
-        boolean isComplete = expected.get().stream().allMatch(set -> set.isCoveredBy(states::get));
         return new Coverage(
                 replicas.stream().filter(node -> !responses.containsKey(node)).toList(),
-                !isComplete);
+                uncoveredSet(responses) != null);
     }
 
     private static boolean hasQuorum(

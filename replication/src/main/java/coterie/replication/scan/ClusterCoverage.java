@@ -1,7 +1,9 @@
 package coterie.replication.scan;
 
 import coterie.replication.api.Coverage;
+import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Member;
@@ -18,34 +20,75 @@ import org.jspecify.annotations.Nullable;
  * the only copy of a write with a large N.
  *
  * @param n the request's own N, or null
+ * @param promisedKind the request's kind of quorum if the page must be complete, or null
+ * @param namesRegions whether an unreachable region can have writes that the request wants
  * @param missedAtStart the member may catch up while the page is read
  */
-record ClusterCoverage(ShardContext shard, @Nullable Integer n, MissedChanges missedAtStart) {
-
-    ClusterCoverage(ShardContext shard, @Nullable Integer n) {
-        this(shard, n, shard.rings().metadata().membership().missedChanges());
+record ClusterCoverage(
+        ShardContext shard,
+        @Nullable Integer n,
+        Quorum.@Nullable Kind promisedKind,
+        boolean namesRegions,
+        MissedChanges missedAtStart) {
+    ClusterCoverage(
+            ShardContext shard,
+            @Nullable Integer n,
+            Quorum.@Nullable Kind promisedKind,
+            boolean namesRegions) {
+        this(
+                shard,
+                n,
+                promisedKind,
+                namesRegions,
+                shard.rings().metadata().membership().missedChanges());
     }
 
     Consumer<ListOutcome> ofListing(Consumer<ListOutcome> listener) {
-        return outcome ->
-                listener.accept(
-                        outcome instanceof ListOutcome.Listed page
-                                ? new ListOutcome.Listed(
-                                        page.keys(),
-                                        page.next(),
-                                        withRegions(withMissedChanges(page.coverage())))
-                                : outcome);
+        return outcome -> {
+            if (outcome instanceof ListOutcome.Listed page) {
+                complete(
+                        page.coverage(),
+                        listener,
+                        coverage ->
+                                listener.accept(
+                                        new ListOutcome.Listed(
+                                                page.keys(), page.next(), coverage)));
+            } else {
+                listener.accept(outcome);
+            }
+        };
     }
 
     Consumer<RangeOutcome> ofRange(Consumer<RangeOutcome> listener) {
-        return outcome ->
-                listener.accept(
-                        outcome instanceof RangeOutcome.Page page
-                                ? new RangeOutcome.Page(
-                                        page.entries(),
-                                        page.next(),
-                                        withRegions(withMissedChanges(page.coverage())))
-                                : outcome);
+        return outcome -> {
+            if (outcome instanceof RangeOutcome.Page page) {
+                complete(
+                        page.coverage(),
+                        listener,
+                        coverage ->
+                                listener.accept(
+                                        new RangeOutcome.Page(
+                                                page.entries(), page.next(), coverage)));
+            } else {
+                listener.accept(outcome);
+            }
+        };
+    }
+
+    /** Without a lease, the ring may have moved the keys away from the replicas that were read. */
+    private void complete(
+            Coverage ofReplies, Consumer<? super Failure> onFailure, Consumer<Coverage> onPage) {
+        Coverage coverage = withRegions(withMissedChanges(ofReplies));
+        if (promisedKind != null && !shard.mayServe(promisedKind)) {
+            onFailure.accept(shard.noLease());
+        } else if (promisedKind != null && coverage.isPartial()) {
+            onFailure.accept(
+                    new Failure.NotReady(
+                            "the page could miss a write with N = %s until %s are up and have caught up"
+                                    .formatted(n, coverage.missingReplicas())));
+        } else {
+            onPage.accept(coverage);
+        }
     }
 
     private Coverage withMissedChanges(Coverage coverage) {
@@ -60,7 +103,7 @@ record ClusterCoverage(ShardContext shard, @Nullable Integer n, MissedChanges mi
 
     private Coverage withRegions(Coverage coverage) {
         Ring ring = shard.rings().readRing();
-        if (!ring.hasSeveralRegions()) {
+        if (!namesRegions || !ring.hasSeveralRegions()) {
             return coverage;
         }
         return coverage.and(

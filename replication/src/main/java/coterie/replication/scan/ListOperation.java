@@ -25,6 +25,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -303,7 +304,12 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
     private void checkDisputedKeys() {
         isCheckingKeys = true;
         long timeoutNanos = Math.max(0, remainingNanos() - request.timeoutNanos() / 4);
-        new DeletedKeyCheck(shard(), List.copyOf(disputedKeys), timeoutNanos, this::onKeysChecked)
+        new DeletedKeyCheck(
+                        shard(),
+                        source,
+                        List.copyOf(disputedKeys),
+                        timeoutNanos,
+                        this::onKeysChecked)
                 .start();
     }
 
@@ -312,12 +318,38 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
         disputedKeys.clear();
         result.deletedKeys().forEach(key -> listedKeys.remove(key.bytes()));
         lookaheadKeys = Math.min(lookaheadKeys + result.deletedKeys().size(), MAX_LOOKAHEAD_KEYS);
-        coverage = coverage.and(result.coverage());
+        Key unchecked = result.firstUnchecked();
+        if (unchecked != null && source.mustBeComplete()) {
+            finishBefore(unchecked, result);
+            return;
+        }
+        coverage = coverage.and(unchecked == null ? Coverage.COMPLETE : Coverage.PARTIAL);
         if (listedKeys.size() > request.limit()) {
             finishPage();
         } else {
             mergeStreams();
         }
+    }
+
+    /**
+     * Ends the page before a key that may be deleted. If all keys before it are deleted, the page
+     * is empty, but the next one begins after them.
+     */
+    private void finishBefore(Key unchecked, DeletedKeyCheck.Result result) {
+        listedKeys.tailSet(unchecked.bytes()).clear();
+        if (listedKeys.size() > request.limit()) {
+            finishPage();
+            return;
+        }
+        SortedSet<byte[]> decided = new TreeSet<>(listedKeys);
+        result.deletedKeys().forEach(key -> decided.add(key.bytes()));
+        decided.tailSet(unchecked.bytes()).clear();
+        finish(
+                decided.isEmpty()
+                        ? Objects.requireNonNullElse(
+                                result.failure(), Failure.Overloaded.OVERLOADED)
+                        : new ListOutcome.Listed(
+                                List.copyOf(listedKeys), decided.getLast(), coverage));
     }
 
     /** Returns whether the merge must wait, because a run may hide a newer delete of the key. */

@@ -2,10 +2,12 @@ package coterie.replication.scan;
 
 import coterie.replication.api.Coverage;
 import coterie.replication.api.QuorumSpec;
+import coterie.replication.quorum.ReplicaSet;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicas of a partition that a listing queries, and which of them it can do without. The
@@ -19,6 +21,11 @@ interface ListingPlan {
     int streamCount();
 
     boolean canSucceedWith(Map<NodeId, Boolean> responses);
+
+    /** Returns a quorum without which the listing may miss keys, or null if it has them all. */
+    default @Nullable ReplicaSet uncoveredSet(Map<NodeId, Boolean> responses) {
+        return null;
+    }
 
     default Coverage coverageOf(Map<NodeId, Boolean> responses) {
         return Coverage.COMPLETE;

@@ -1,12 +1,15 @@
 package coterie.replication.scan;
 
 import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReadOutcome;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * A key space that can be listed. It defines which replicas hold the keys, and how to request a
@@ -32,6 +35,16 @@ public interface ListingSource<R extends PeerReply> {
     PartitionPage toPage(R reply);
 
     boolean isStrong();
+
+    /** Whether the listing fails, or returns a shorter page, instead of a partial one. */
+    default boolean mustBeComplete() {
+        return false;
+    }
+
+    /** Reads one key from a quorum. Only a source that {@link #mustBeComplete} is asked to. */
+    default void read(Key key, long timeoutNanos, Consumer<ReadOutcome> listener) {
+        throw new IllegalStateException("this listing does not read single keys");
+    }
 
     /** Whether a replica counts only if it has lost no writes. */
     boolean requiresVerifiedReplicas();

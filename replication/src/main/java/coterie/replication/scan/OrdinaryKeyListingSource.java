@@ -1,13 +1,22 @@
 package coterie.replication.scan;
 
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.GetRequest;
 import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.quorum.QuorumRules;
+import coterie.replication.quorum.ReadOperation;
+import coterie.replication.quorum.ReadPurpose;
+import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The key space of ordinary keys, for listings.
@@ -16,7 +25,11 @@ import java.util.List;
  * @param requiresVerifiedReplicas whether a replica counts only if it has lost no writes
  */
 record OrdinaryKeyListingSource(
-        ShardContext shard, QuorumSpec quorum, boolean requiresVerifiedReplicas)
+        ShardContext shard,
+        Replica replica,
+        QuorumSpec quorum,
+        boolean requiresVerifiedReplicas,
+        boolean mustBeComplete)
         implements ListingSource<PeerReply.Keys> {
 
     @Override
@@ -37,6 +50,17 @@ record OrdinaryKeyListingSource(
     @Override
     public boolean isStrong() {
         return false;
+    }
+
+    @Override
+    public void read(Key key, long timeoutNanos, Consumer<ReadOutcome> listener) {
+        BucketProperties bucket = shard.rings().bucketProperties(key.bucket());
+        QuorumSpec overlapping =
+                QuorumRules.of(shard, bucket, quorum.kind(), null)
+                        .forOverlappingRead(quorum, false);
+        GetRequest request = new GetRequest(key, null, null, null, quorum.kind(), timeoutNanos);
+        new ReadOperation(shard, replica, request, overlapping, ReadPurpose.FIND_ALL, listener)
+                .start();
     }
 
     /** The replica's queue of scans may soon have room again. */

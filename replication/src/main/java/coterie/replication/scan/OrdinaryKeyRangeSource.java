@@ -34,7 +34,8 @@ record OrdinaryKeyRangeSource(
         BucketProperties bucket,
         QuorumSpec quorum,
         Quorum.Kind kind,
-        int otherN)
+        int otherN,
+        boolean mustBeComplete)
         implements RangeSource {
 
     @Override
@@ -45,7 +46,8 @@ record OrdinaryKeyRangeSource(
     @Override
     public RangeSource requiringOtherN() {
         QuorumSpec joint = quorum.with(ExtraQuorum.majorityOf(otherN));
-        return new OrdinaryKeyRangeSource(shard, replica, bucket, joint, kind, otherN);
+        return new OrdinaryKeyRangeSource(
+                shard, replica, bucket, joint, kind, otherN, mustBeComplete);
     }
 
     @Override

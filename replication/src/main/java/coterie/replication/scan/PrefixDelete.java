@@ -126,7 +126,7 @@ public sealed interface PrefixDelete {
             }
 
             void start() {
-                BucketProperties bucket = cluster.metadata().bucket(key.bucket());
+                BucketProperties bucket = cluster.metadata().bucketInEffect(key.bucket());
                 PreferenceList list =
                         cluster.preferenceList(
                                 cluster.ring().partitioner().of(key),
@@ -171,16 +171,15 @@ public sealed interface PrefixDelete {
                             case ReadOutcome.Read read -> requireNonNull(read.shortfall());
                             case Failure other -> other;
                         };
-                if (failure instanceof Failure.QuorumNotMet notMet && notMet.mayHaveLostData()) {
+                if (failure instanceof Failure.QuorumNotMet notMet) {
+                    coverage =
+                            notMet.mayHaveLostData()
+                                    ? coverage
+                                    : coverage.and(Coverage.despite(notMet, false));
                     readMinimum();
-                    return;
+                } else {
+                    listener.accept(new Failed(failure, false));
                 }
-                coverage =
-                        coverage.and(
-                                failure instanceof Failure.QuorumNotMet notMet
-                                        ? Coverage.despite(notMet, false)
-                                        : Coverage.PARTIAL);
-                readMinimum();
             }
 
             private void readMinimum() {

@@ -242,12 +242,14 @@ final class RangeQuorumRead extends ScanOperation<Failure>
         if (hasEnded() || !awaited.isEmpty() || round.progress() != QuorumProgress.MET) {
             return;
         }
-        if (!source.needsLease() || shard().mayServeStrict()) {
+        if (source.mustBeComplete() && round.lacksVerifiedExpectedQuorum()) {
+            finish(round.incompleteRead(shard()::isReachable));
+        } else if (!source.needsLease() || shard().mayServeStrict()) {
             endWithoutResult();
             onCompared.accept(compare());
         } else {
             shard().recordEvent(Event.LEASE_MISSING);
-            finish(new Failure.NoLease(shard().self()));
+            finish(shard().noLease());
         }
     }
 

@@ -20,6 +20,11 @@ public interface RangeSource {
     /** Whether the coordinator must hold a ring lease when it responds. */
     boolean needsLease();
 
+    /** Whether a page that lacks an expected quorum fails instead of being partial. */
+    default boolean mustBeComplete() {
+        return false;
+    }
+
     /** How many replicas of each list must respond. */
     QuorumSpec quorum();
 

@@ -12,6 +12,7 @@ import coterie.replication.quorum.Coordinator;
 import coterie.replication.quorum.QuorumRules;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.ShardContext;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,53 +25,94 @@ public record ScanCoordinator(ShardContext shard, Replica replica) {
 
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
         BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
-        Quorum.Kind kind = listingKind(request.kind(), bucket);
+        Quorum.Kind kind = Objects.requireNonNullElse(request.kind(), bucket.kind());
         QuorumRules rules = QuorumRules.of(shard, bucket, kind, request.n());
         QuorumSpec quorum = QuorumSpec.ofListing(bucket, rules.minR(request), kind);
-        if (shard.requestLimiter().admitOrReject(listener)) {
-            // While n changes, one replica may lack all the keys.
-            boolean isCheap =
-                    readsOneReplica(request.n(), request.r(), bucket)
-                            && bucket.earlierN().isEmpty();
-            new ListOperation<>(
-                            shard,
-                            request,
-                            new OrdinaryKeyListingSource(shard, quorum, isCheap),
-                            list ->
-                                    isCheap
-                                            ? ListingPlan.AnyQuorum.of(quorum, list)
-                                            : AllReplicasPlan.of(request, rules, quorum, list),
-                            shard.requestLimiter()
-                                    .releaseOnCompletion(
-                                            new ClusterCoverage(shard, request.n())
-                                                    .ofListing(listener)))
-                    .start();
+        boolean mustBeComplete = rules.promisesOverlap(request.n(), request.r(), kind);
+        if (mustBeComplete && shard.shouldAwaitLease(kind)) {
+            shard.awaitLease(
+                    kind,
+                    request.timeoutNanos(),
+                    listener,
+                    nanos -> list(request.withTimeout(nanos), listener));
+            return;
         }
+        if ((mustBeComplete && !Coordinator.checkLease(shard, quorum, listener))
+                || !shard.requestLimiter().admitOrReject(listener)) {
+            return;
+        }
+        // While n or w changes, one replica may lack any key.
+        boolean isCheap =
+                readsOneReplica(request.n(), request.r(), bucket)
+                        && (mustBeComplete
+                                ? !bucket.quorumChange().isInProgress()
+                                : bucket.earlierN().isEmpty());
+        // An export also wants the writes that requests have made local.
+        boolean namesRegions =
+                request.purpose() == ListRequest.Purpose.EXPORT
+                        || !overlapsAllRegions(mustBeComplete, kind, bucket);
+        ClusterCoverage coverage =
+                new ClusterCoverage(shard, request.n(), mustBeComplete ? kind : null, namesRegions);
+        new ListOperation<>(
+                        shard,
+                        request,
+                        new OrdinaryKeyListingSource(
+                                shard, replica, quorum, isCheap, mustBeComplete),
+                        list ->
+                                isCheap
+                                        ? ListingPlan.AnyQuorum.of(quorum, list)
+                                        : AllReplicasPlan.of(
+                                                request, rules, quorum, list, mustBeComplete),
+                        shard.requestLimiter().releaseOnCompletion(coverage.ofListing(listener)))
+                .start();
     }
 
     public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
         BucketProperties bucket = shard.rings().bucketProperties(request.bucket());
-        Quorum.Kind kind = listingKind(request.kind(), bucket);
+        Quorum.Kind kind = Objects.requireNonNullElse(request.kind(), bucket.kind());
+        QuorumRules rules = QuorumRules.of(shard, bucket, kind, null);
         QuorumSpec quorum =
-                QuorumSpec.ofListing(bucket, request.r() == null ? bucket.r() : request.r(), kind);
-        quorum =
-                QuorumRules.of(shard, bucket, kind, null)
-                        .forRead(quorum, kind != Quorum.Kind.SLOPPY);
+                rules.forRead(
+                        QuorumSpec.ofListing(
+                                bucket, request.r() == null ? bucket.r() : request.r(), kind),
+                        kind != Quorum.Kind.SLOPPY);
+        boolean mustBeComplete = rules.promisesOverlap(request.n(), request.r(), kind);
         OrdinaryKeyRangeSource source =
                 new OrdinaryKeyRangeSource(
-                        shard, replica, bucket, quorum, kind, otherN(request, bucket));
-        if ((!source.needsLease() || Coordinator.checkLease(shard, quorum, listener))
+                        shard,
+                        replica,
+                        bucket,
+                        quorum,
+                        kind,
+                        otherN(request, bucket),
+                        mustBeComplete);
+        if (shard.shouldAwaitLease(kind)) {
+            shard.awaitLease(
+                    kind,
+                    request.timeoutNanos(),
+                    listener,
+                    nanos -> range(request.withTimeout(nanos), listener));
+        } else if ((!source.needsLease() || Coordinator.checkLease(shard, quorum, listener))
                 && shard.requestLimiter().admitOrReject(listener)) {
+            ClusterCoverage coverage =
+                    new ClusterCoverage(
+                            shard,
+                            request.n(),
+                            mustBeComplete ? kind : null,
+                            !overlapsAllRegions(mustBeComplete, kind, bucket));
             new RangeOperation(
                             shard,
                             request,
                             source,
-                            shard.requestLimiter()
-                                    .releaseOnCompletion(
-                                            new ClusterCoverage(shard, request.n())
-                                                    .ofRange(listener)))
+                            shard.requestLimiter().releaseOnCompletion(coverage.ofRange(listener)))
                     .start();
         }
+    }
+
+    /** A region that is cut off cannot acknowledge a strict write that a strict scan would miss. */
+    private static boolean overlapsAllRegions(
+            boolean mustBeComplete, Quorum.Kind kind, BucketProperties bucket) {
+        return mustBeComplete && !kind.usesLocalList() && !bucket.kind().usesLocalList();
     }
 
     /** Whether the client has asked for the cheapest listing or range read, which can miss keys. */
@@ -86,12 +128,5 @@ public record ScanCoordinator(ShardContext shard, Replica replica) {
             return 0;
         }
         return n == null || n == bucket.n() ? 1 : n;
-    }
-
-    /** A listing counts only primaries, so with one region the requested kind has no effect. */
-    private Quorum.Kind listingKind(Quorum.@Nullable Kind requested, BucketProperties bucket) {
-        return requested != null && shard.rings().topology().hasSeveralRegions()
-                ? requested
-                : bucket.kind();
     }
 }

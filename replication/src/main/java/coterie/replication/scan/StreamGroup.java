@@ -2,6 +2,7 @@ package coterie.replication.scan;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.quorum.ReplicaSet;
 import coterie.replication.quorum.Round;
 import coterie.replication.scan.DeletedKeyCheck.DisputedKey;
 import coterie.ring.Key;
@@ -103,6 +104,9 @@ final class StreamGroup {
         responses()
                 .forEach((node, isVerified) ->
                         recordState(node, isVerified ? ReplicaState.OK : ReplicaState.UNVERIFIED));
-        return round.quorumNotMet(Failure.Outcome.NOTHING_DONE);
+        ReplicaSet uncovered = hasLostData() ? null : plan.uncoveredSet(responses());
+        return uncovered == null
+                ? round.quorumNotMet(Failure.Outcome.NOTHING_DONE)
+                : uncovered.quorumNotMet(round::stateOf, _ -> true);
     }
 }

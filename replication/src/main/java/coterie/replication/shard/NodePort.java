@@ -6,6 +6,7 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,9 @@ public interface NodePort {
 
     /** Whether the node may serve strict requests at this time, on the first shard's clock. */
     boolean mayServeStrict(long nowNanos);
+
+    /** The voters of the metadata log, a majority of which grants ring leases. */
+    List<NodeId> voters();
 
     /** Whether the node has finished checking if its data directory was rolled back. */
     boolean isRollbackCheckDone();

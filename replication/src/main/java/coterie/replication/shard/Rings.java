@@ -64,7 +64,7 @@ public final class Rings {
 
     /** Returns the bucket's properties, which are the defaults for its requests. */
     public BucketProperties bucketProperties(String name) {
-        return metadata.bucket(name);
+        return metadata.bucketInEffect(name);
     }
 
     public PartitionId partitionOf(Key key) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardContext {
 
-    /** The polling interval of {@link #awaitStrongReplicaCount}. */
+    /** The polling interval of {@link #awaitStrongReplicaCount} and {@link #awaitLease}. */
     private static final long METADATA_POLL_NANOS = 10_000_000L;
 
     private static final long SHARD_MEMORY_FOR_FULL_CACHES_BYTES = 128L << 20;
@@ -246,6 +246,55 @@ public final class ShardContext {
     /** Whether a request of this kind needs no ring lease, or this node has one. */
     public boolean mayServe(Quorum.Kind kind) {
         return !placement.needsLease(kind) || mayServeStrict();
+    }
+
+    /** The failure of a request that needs the ring lease that this node lacks. */
+    public Failure.NoLease noLease() {
+        return new Failure.NoLease(
+                self(), node.voters().stream().filter(voter -> !node.isReachable(voter)).toList());
+    }
+
+    /**
+     * Whether the request should wait for a ring lease. A node that was paused has lost its lease,
+     * but gets a new one within a round trip if it reaches a majority of the voters.
+     */
+    public boolean shouldAwaitLease(Quorum.Kind kind) {
+        return !mayServe(kind) && 2 * noLease().unreachableVoters().size() < node.voters().size();
+    }
+
+    /**
+     * Delays a request for as long as it {@linkplain #shouldAwaitLease should}, but for at most
+     * half of its timeout. It counts as in flight meanwhile.
+     *
+     * @param retry receives the remaining timeout in nanoseconds, once the node has a lease
+     */
+    public void awaitLease(
+            Quorum.Kind kind,
+            long timeoutNanos,
+            Consumer<? super Failure> onFailure,
+            LongConsumer retry) {
+        if (requestLimiter.admitOrReject(onFailure)) {
+            long deadline = environment().nanos() + timeoutNanos;
+            pollLease(
+                    kind,
+                    deadline - timeoutNanos / 2,
+                    requestLimiter.releaseOnCompletion(hasLease -> {
+                        if (hasLease) {
+                            retry.accept(Math.max(1, deadline - environment().nanos()));
+                        } else {
+                            recordEvent(Event.LEASE_MISSING);
+                            onFailure.accept(noLease());
+                        }
+                    }));
+        }
+    }
+
+    private void pollLease(Quorum.Kind kind, long deadline, Consumer<Boolean> listener) {
+        if (shouldAwaitLease(kind) && environment().nanos() - deadline < 0) {
+            environment().schedule(METADATA_POLL_NANOS, () -> pollLease(kind, deadline, listener));
+        } else {
+            listener.accept(mayServe(kind));
+        }
     }
 
     /**

@@ -437,8 +437,10 @@ public final class ScriptedCluster {
         runningNodes.values().forEach(running -> running.node.adopt(metadata));
     }
 
+    /** Makes the upgrade final, whether or not hints remain. */
     public void upgrade(ClusterVersion version) {
         applyMetadata(new Command.Upgrade(version, membership().epoch()));
+        applyMetadata(new Command.HintsDrained(membership().epoch()));
     }
 
     public void beginRingChange(RingChange change) {

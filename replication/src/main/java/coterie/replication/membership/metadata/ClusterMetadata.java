@@ -23,6 +23,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param credentials by name; while there are none, access is unrestricted
  * @param lease the length of ring leases, which is binding from {@link ClusterVersion#V0_3}
  * @param version the release whose features the cluster may use
+ * @param isDrainingHints whether the upgrade to {@link ClusterVersion#V0_10} has begun, but writes
+ *     that fallbacks have acknowledged may still be only in hints
  */
 public record ClusterMetadata(
         Membership membership,
@@ -50,8 +53,8 @@ public record ClusterMetadata(
         LeaseMetadata lease,
         MemberDirectories directories,
         RangeLosses losses,
-        ClusterVersion version) {
-
+        ClusterVersion version,
+        boolean isDrainingHints) {
     /** The maximum number of buckets with configured properties. */
     public static final int MAX_BUCKETS = 10_000;
 
@@ -86,7 +89,44 @@ public record ClusterMetadata(
                 LeaseMetadata.DEFAULT,
                 MemberDirectories.NONE,
                 RangeLosses.NONE,
-                ClusterVersion.V0_1);
+                ClusterVersion.V0_1,
+                false);
+    }
+
+    /** A mutable copy, so that only this class lists all components. */
+    private final class Builder {
+        Membership membership = membership();
+        SortedMap<NodeId, MemberAddress> addresses = addresses();
+        SortedMap<String, BucketProperties> buckets = buckets();
+        @Nullable ClusterId id = id();
+        StrongKeyMetadata strong = strong();
+        SortedMap<String, Credential> credentials = credentials();
+        LeaseMetadata lease = lease();
+        MemberDirectories directories = directories();
+        RangeLosses losses = losses();
+        ClusterVersion version = version();
+        boolean isDrainingHints = isDrainingHints();
+
+        ClusterMetadata build() {
+            return new ClusterMetadata(
+                    membership,
+                    addresses,
+                    buckets,
+                    id,
+                    strong,
+                    credentials,
+                    lease,
+                    directories,
+                    losses,
+                    version,
+                    isDrainingHints);
+        }
+    }
+
+    private ClusterMetadata changed(Consumer<Builder> change) {
+        Builder builder = new Builder();
+        change.accept(builder);
+        return builder.build();
     }
 
     /** Returns the metadata of a newly bootstrapped cluster. */
@@ -102,7 +142,41 @@ public record ClusterMetadata(
 
     /** Returns the bucket's configured properties, or the defaults. */
     public BucketProperties bucket(String name) {
-        return buckets.getOrDefault(name, BucketProperties.DEFAULT);
+        return buckets.getOrDefault(name, defaults());
+    }
+
+    /** The properties of a bucket that was never configured. */
+    public BucketProperties defaults() {
+        return isStrictByDefault() ? BucketProperties.DEFAULT : BucketProperties.SLOPPY_DEFAULT;
+    }
+
+    /**
+     * The properties that the bucket's requests use. While hints are drained, a bucket that is
+     * about to become strict already counts only primaries. Otherwise fallbacks would keep
+     * acknowledging writes, and the drain would prove nothing.
+     */
+    public BucketProperties bucketInEffect(String name) {
+        return isDrainingHints ? bucket(name).strictIfOverlapping() : bucket(name);
+    }
+
+    /**
+     * Before this, the default was sloppy, and a stored sloppy quorum may never have been chosen.
+     */
+    public boolean isStrictByDefault() {
+        return supports(ClusterVersion.V0_10) && !isDrainingHints;
+    }
+
+    /** Whether the upgrade to this build's version is complete. */
+    public boolean isUpgradeFinal() {
+        return supports(ClusterVersion.LATEST) && !isDrainingHints;
+    }
+
+    /**
+     * Whether only an operator may begin the upgrade. With several regions, a strict quorum spans
+     * them, so the operator may want to choose a local one first.
+     */
+    public boolean needsOperatorToUpgrade() {
+        return !supports(ClusterVersion.V0_10) && membership.ring().hasSeveralRegions();
     }
 
     /** Every N that the buckets' keys may have. */
@@ -125,17 +199,7 @@ public record ClusterMetadata(
 
     /** Returns a copy with at least this version. */
     public ClusterMetadata upgradedTo(ClusterVersion minimum) {
-        return new ClusterMetadata(
-                membership,
-                addresses,
-                buckets,
-                id,
-                strong,
-                credentials,
-                lease,
-                directories,
-                losses,
-                version.max(minimum));
+        return changed(copy -> copy.version = version.max(minimum));
     }
 
     /**
@@ -170,6 +234,7 @@ public record ClusterMetadata(
             case Command.SetMembers set -> changeWeightsOrZones(set.each());
             case Command.SetLease set -> set(set);
             case Command.Upgrade upgrade -> upgrade(upgrade);
+            case Command.HintsDrained drained -> makeBucketsStrict(drained);
             case Command.Advance advance -> advanceRingChange(advance);
             case Command.Cancel _ -> applyRingChangeResult(membership.cancel(), addresses);
             case Command.OnMissedChanges missed ->
@@ -220,19 +285,7 @@ public record ClusterMetadata(
     private CommandResult setClusterId(ClusterId proposedId) {
         return id != null
                 ? unchanged()
-                : new CommandResult(
-                        new ClusterMetadata(
-                                membership,
-                                addresses,
-                                buckets,
-                                proposedId,
-                                strong,
-                                credentials,
-                                lease,
-                                directories,
-                                losses,
-                                version),
-                        null);
+                : new CommandResult(changed(copy -> copy.id = proposedId), null);
     }
 
     private CommandResult beginRingChange(Command.Begin begin) {
@@ -255,25 +308,28 @@ public record ClusterMetadata(
     }
 
     private CommandResult upgrade(Command.Upgrade upgrade) {
-        return upgrade.at().equals(membership.epoch())
-                ? new CommandResult(upgradedTo(upgrade.version()), null)
-                : unchanged();
+        if (!upgrade.at().equals(membership.epoch())) {
+            return unchanged();
+        }
+        ClusterMetadata upgraded = upgradedTo(upgrade.version());
+        boolean beginsDrain =
+                upgraded.supports(ClusterVersion.V0_10) && !supports(ClusterVersion.V0_10);
+        return new CommandResult(beginsDrain ? upgraded.drainingHints() : upgraded, null);
+    }
+
+    private CommandResult makeBucketsStrict(Command.HintsDrained drained) {
+        if (!isDrainingHints || !drained.at().equals(membership.epoch())) {
+            return unchanged();
+        }
+        TreeMap<String, BucketProperties> strict = new TreeMap<>(buckets);
+        strict.replaceAll((_, bucket) -> bucket.strictIfOverlapping());
+        return new CommandResult(
+                withBuckets(strict).changed(copy -> copy.isDrainingHints = false), null);
     }
 
     /** Returns a copy with this lease. */
     public ClusterMetadata with(LeaseMetadata newLease) {
-        return new ClusterMetadata(
-                        membership,
-                        addresses,
-                        buckets,
-                        id,
-                        strong,
-                        credentials,
-                        newLease,
-                        directories,
-                        losses,
-                        version)
-                .upgradedTo(ClusterVersion.V0_3);
+        return changed(copy -> copy.lease = newLease).upgradedTo(ClusterVersion.V0_3);
     }
 
     /**
@@ -338,6 +394,10 @@ public record ClusterMetadata(
         };
     }
 
+    ClusterMetadata drainingHints() {
+        return changed(copy -> copy.isDrainingHints = true);
+    }
+
     ClusterMetadata with(MissedChanges missed) {
         return with(membership.with(missed), strong).state();
     }
@@ -387,17 +447,7 @@ public record ClusterMetadata(
     }
 
     private ClusterMetadata with(RangeLosses next) {
-        return new ClusterMetadata(
-                membership,
-                addresses,
-                buckets,
-                id,
-                strong,
-                credentials,
-                lease,
-                directories,
-                next,
-                version);
+        return changed(copy -> copy.losses = next);
     }
 
     private CommandResult set(Command.SetBucket command) {
@@ -516,13 +566,10 @@ public record ClusterMetadata(
         }
         TreeMap<String, BucketProperties> remainingBuckets =
                 new TreeMap<>(
-                        set(new Command.SetBucket(
-                                        remove.bucket(),
-                                        BucketProperties.DEFAULT,
-                                        remove.forgets()))
+                        set(new Command.SetBucket(remove.bucket(), defaults(), remove.forgets()))
                                 .state()
                                 .buckets());
-        remainingBuckets.remove(remove.bucket(), BucketProperties.DEFAULT);
+        remainingBuckets.remove(remove.bucket(), defaults());
         if (supports(ClusterVersion.V0_7)) {
             remainingBuckets.computeIfPresent(
                     remove.bucket(),
@@ -591,18 +638,7 @@ public record ClusterMetadata(
             return unchanged();
         }
         return new CommandResult(
-                new ClusterMetadata(
-                        membership,
-                        addresses,
-                        buckets,
-                        id,
-                        strong,
-                        credentials,
-                        lease,
-                        directories.apply(command),
-                        losses,
-                        version),
-                null);
+                changed(copy -> copy.directories = directories.apply(command)), null);
     }
 
     private CommandResult addCredential(Credential credential) {
@@ -637,19 +673,7 @@ public record ClusterMetadata(
                     Reason.CONFLICT,
                     "no token would have the role admin:*; create such a token first");
         }
-        return new CommandResult(
-                new ClusterMetadata(
-                        membership,
-                        addresses,
-                        buckets,
-                        id,
-                        strong,
-                        next,
-                        lease,
-                        directories,
-                        losses,
-                        version),
-                null);
+        return new CommandResult(changed(copy -> copy.credentials = next), null);
     }
 
     private CommandResult applyRingChangeResult(
@@ -666,48 +690,27 @@ public record ClusterMetadata(
         remainingAddresses.keySet().removeAll(next.formerMembers());
         StrongKeyMetadata newStrongMetadata = strong.afterMembershipChange(membership, next);
         return new CommandResult(
-                new ClusterMetadata(
-                        next,
-                        remainingAddresses,
-                        buckets,
-                        id,
-                        newStrongMetadata,
-                        credentials,
-                        lease,
-                        directories.without(next.formerMembers()),
-                        losses.without(next.formerMembers()),
-                        version),
+                changed(copy -> {
+                    copy.membership = next;
+                    copy.addresses = remainingAddresses;
+                    copy.strong = newStrongMetadata;
+                    copy.directories = directories.without(next.formerMembers());
+                    copy.losses = losses.without(next.formerMembers());
+                }),
                 null);
     }
 
     private CommandResult with(Membership next, StrongKeyMetadata newStrongMetadata) {
         return new CommandResult(
-                new ClusterMetadata(
-                        next,
-                        addresses,
-                        buckets,
-                        id,
-                        newStrongMetadata,
-                        credentials,
-                        lease,
-                        directories,
-                        losses,
-                        version),
+                changed(copy -> {
+                    copy.membership = next;
+                    copy.strong = newStrongMetadata;
+                }),
                 null);
     }
 
     private ClusterMetadata withBuckets(SortedMap<String, BucketProperties> changed) {
-        return new ClusterMetadata(
-                membership,
-                addresses,
-                changed,
-                id,
-                strong,
-                credentials,
-                lease,
-                directories,
-                losses,
-                version);
+        return changed(copy -> copy.buckets = changed);
     }
 
     private CommandResult unchanged() {

@@ -90,13 +90,21 @@ public sealed interface Command {
     }
 
     /**
-     * Raises the cluster's version, which makes an upgrade final. Releases before 0.4.0 ignore this
-     * command.
+     * Raises the cluster's version, after which no node can be rolled back. Releases before 0.4.0
+     * ignore this command.
      *
      * @param at the epoch whose members all support the version; in any other the command does
      *     nothing
      */
     record Upgrade(ClusterVersion version, Epoch at) implements Command {}
+
+    /**
+     * Completes the upgrade to {@link ClusterVersion#V0_10}, which makes buckets strict.
+     *
+     * @param at the epoch whose members were found to have no write of a sloppy quorum left to
+     *     deliver; in any other the command does nothing
+     */
+    record HintsDrained(Epoch at) implements Command {}
 
     /**
      * Takes the next step of the ring change in progress.

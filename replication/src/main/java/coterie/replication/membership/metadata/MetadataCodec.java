@@ -65,6 +65,9 @@ public final class MetadataCodec {
     /** Adds the missed ring changes at the end. */
     private static final int STATE_FORMAT_WITH_MISSED_CHANGES = 11;
 
+    /** Adds at the end whether hints are being drained. */
+    private static final int STATE_FORMAT_WITH_HINT_DRAIN = 12;
+
     public static final int COMMAND_FORMAT = 1;
 
     private static final int BEGIN = 1;
@@ -95,6 +98,7 @@ public final class MetadataCodec {
     private static final int RAISE_FENCING_FLOOR = 26;
     private static final int BEGIN_EPOCH = 27;
     private static final int SET_DIRECTORY = 28;
+    private static final int HINTS_DRAINED = 35;
 
     private MetadataCodec() {}
 
@@ -159,6 +163,9 @@ public final class MetadataCodec {
         if (format >= STATE_FORMAT_WITH_MISSED_CHANGES) {
             MissedChangesCodec.put(out, state.membership().missedChanges());
         }
+        if (format >= STATE_FORMAT_WITH_HINT_DRAIN) {
+            out.u8(state.isDrainingHints() ? 1 : 0);
+        }
         return out.toBytes();
     }
 
@@ -198,9 +205,13 @@ public final class MetadataCodec {
                             format < STATE_FORMAT_WITH_LOSSES
                                     ? RangeLosses.NONE
                                     : RangeLossesCodec.read(in),
-                            ClusterVersion.ofMetadataFormat(format));
+                            ClusterVersion.ofMetadataFormat(format),
+                            false);
             if (format >= STATE_FORMAT_WITH_MISSED_CHANGES) {
                 state = state.with(MissedChangesCodec.read(in));
+            }
+            if (format >= STATE_FORMAT_WITH_HINT_DRAIN && in.u8() != 0) {
+                state = state.drainingHints();
             }
             checkEnd(in);
             return state;
@@ -259,6 +270,7 @@ public final class MetadataCodec {
             case Command.SetMembers set -> put(out, set);
             case Command.SetLease set -> put(out, set);
             case Command.Upgrade upgrade -> put(out, upgrade);
+            case Command.HintsDrained drained -> put(out, drained);
             case Command.Advance advance -> {
                 out.u8(ADVANCE);
                 MembershipCodec.put(out, advance.from());
@@ -367,6 +379,7 @@ public final class MetadataCodec {
                     new Command.Upgrade(
                             ClusterVersion.ofMetadataFormat(in.u8()),
                             MembershipCodec.readEpoch(in));
+            case HINTS_DRAINED -> new Command.HintsDrained(MembershipCodec.readEpoch(in));
             case IDENTIFY -> new Command.Identify(new ClusterId(in.text()));
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
             case SET_DIRECTORY ->
@@ -502,6 +515,11 @@ public final class MetadataCodec {
         out.u8(SET_LEASE);
         out.u64(set.nanos());
         MembershipCodec.put(out, set.at());
+    }
+
+    private static void put(Output out, Command.HintsDrained drained) {
+        out.u8(HINTS_DRAINED);
+        MembershipCodec.put(out, drained.at());
     }
 
     private static void put(Output out, Command.Upgrade upgrade) {
