@@ -85,7 +85,9 @@ public record UpgradeRoutes(
                     } else {
                         exchange.sendProblem(
                                 Problem.notReady(
-                                        "the upgrade can no longer be rolled back, and becomes final by itself once all members are up, and their hints and repairs are done; see 'coterie status'"));
+                                        "the upgrade can no longer be rolled back, and becomes final by"
+ + " itself once all members are up, and their"
+ + " hints and repairs are done; see 'coterie status'"));
                     }
                 });
     }

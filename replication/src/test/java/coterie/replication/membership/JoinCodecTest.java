@@ -83,7 +83,7 @@ class JoinCodecTest {
                                 + "00"
                                 + "00"
                                 + "010203"
-                                + "0b");
+                                + "0c");
         assertThat(
                         HexFormat.of()
                                 .formatHex(

@@ -167,10 +167,10 @@ class OutageTest {
         Outage withoutHints =
                 new Outage(ClusterMetadata.initial(ring), ids(ring), false).without(primaries);
 
-        assertThat(outage.toWrite(BucketProperties.DEFAULT, PARTITION)).isNull();
-        assertThat(outage.toRead(BucketProperties.DEFAULT, PARTITION))
+        assertThat(outage.toWrite(BucketProperties.SLOPPY_DEFAULT, PARTITION)).isNull();
+        assertThat(outage.toRead(BucketProperties.SLOPPY_DEFAULT, PARTITION))
                 .isEqualTo(Outage.Obstacle.NO_PRIMARY);
-        assertThat(withoutHints.toWrite(BucketProperties.DEFAULT, PARTITION))
+        assertThat(withoutHints.toWrite(BucketProperties.SLOPPY_DEFAULT, PARTITION))
                 .isEqualTo(Outage.Obstacle.TOO_FEW_NODES);
     }
 
@@ -188,13 +188,13 @@ class OutageTest {
         BucketProperties strict = bucket(3, 2, Quorum.Kind.STRICT);
 
         assertThat(full.toRead(strict, PARTITION)).isNull();
-        assertThat(full.toWrite(BucketProperties.DEFAULT, PARTITION))
+        assertThat(full.toWrite(BucketProperties.SLOPPY_DEFAULT, PARTITION))
                 .isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
         assertThat(refilling.toWrite(strict, PARTITION)).isNull();
         assertThat(refilling.toRead(strict, PARTITION))
                 .isEqualTo(Outage.Obstacle.FULL_OR_REFILLING);
         assertThat(refilling.toRead(strict, PartitionId.of(1))).isNull();
-        assertThat(refilling.toRead(BucketProperties.DEFAULT, PARTITION)).isNull();
+        assertThat(refilling.toRead(BucketProperties.SLOPPY_DEFAULT, PARTITION)).isNull();
         assertThat(
                         refilling
                                 .without(ids(ring).subList(2, 3))
@@ -292,7 +292,7 @@ class OutageTest {
                         .without(ring.members("r0").stream().map(Member::id).toList());
 
         assertThat(outage.toWrite(bucket(3, 2, Quorum.Kind.LOCAL), PARTITION)).isNull();
-        assertThat(outage.toRead(BucketProperties.DEFAULT, PARTITION)).isNull();
+        assertThat(outage.toRead(BucketProperties.SLOPPY_DEFAULT, PARTITION)).isNull();
         assertThat(outage.toRead(bucket(3, 1, Quorum.Kind.STRICT), PARTITION))
                 .isEqualTo(Outage.Obstacle.NO_VOTER_MAJORITY);
     }

@@ -91,17 +91,14 @@ class ReadBeforeWriteTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void overwriteThatMissesRReplacesWhatItFoundAndSaysSo(boolean isSilent) {
+    void sloppyOverwriteThatMissesRReplacesWhatItFoundAndSaysSo(boolean isSilent) {
         cluster.applyMetadata(
                 new Command.SetBucket(
                         "b",
                         new BucketProperties(
                                 3,
                                 ReplicaCount.Symbolic.ALL,
-                                ReplicaCount.Symbolic.ONE,
-                                Quorum.Kind.STRICT,
-                                BucketProperties.Conflict.SIBLINGS)));
-        if (isSilent) {
+                                ReplicaCount.Symbolic.ONE, Quorum.Kind.SLOPPY, BucketProperties.Conflict.SIBLINGS))); if (isSilent) {
             cluster.setMessageFilter((to, _) -> !to.value().equals("n3"));
         } else {
             cluster.crash("n3");

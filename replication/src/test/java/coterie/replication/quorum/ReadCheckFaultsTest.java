@@ -112,7 +112,7 @@ class ReadCheckFaultsTest {
     }
 
     @Test
-    void aWriteOnTheLastFallbacksIsUnknownWhileTheyAreCutOffAndThenMissed() {
+    void aWriteOnTheLastFallbacksIsUnknownWhileTheyAreCutOffAndThenMissed() { setKind(Quorum.Kind.SLOPPY);
         List<String> side = nodes.subList(7, 9);
         side.forEach(cluster::isolate);
         assertThat(read(null)).isFalse();
@@ -135,7 +135,7 @@ class ReadCheckFaultsTest {
     }
 
     @Test
-    void aSilentPrimaryLeavesAStrictReadUnknownOnlyInASloppyBucket() {
+    void aSilentPrimaryLeavesAStrictReadUnknownOnlyInASloppyBucket() { setKind(Quorum.Kind.SLOPPY);
         cluster.setMessageFilter((to, _) -> !to.value().equals(nodes.get(2)));
         var _ = read(Quorum.Kind.STRICT);
         assertThat(count().doubts().silentPrimary()).isOne();

@@ -1,5 +1,7 @@
 package coterie.replication.repair;
 
+import coterie.replication.transport.message.RepairRequest;
+import org.jspecify.annotations.Nullable;
 import static coterie.replication.testkit.ScriptedCluster.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -205,22 +207,41 @@ class MissedChangeTest {
         GetRequest sloppy = readOfOne(LARGE_N, Quorum.Kind.SLOPPY);
         assertThat(((ReadOutcome.Read) read(running(), sloppy)).isPartial()).isFalse();
         assertThat(((ReadOutcome.Read) read(running(), sloppy.overlapping())).isPartial()).isTrue();
-        assertThat(list(3).isPartial()).isFalse();
-        assertThat(list(4).isPartial()).isTrue();
+        assertThat(((ListOutcome.Listed) list(3, null)).isPartial()).isFalse();
+ assertThat(((ListOutcome.Listed) list(4, Quorum.Kind.SLOPPY)).isPartial()).isTrue();
+ assertThat(list(4, null)).isInstanceOf(Failure.NotReady.class).asString().contains(absent.value());
         assertThat(cluster.metadata().apply(setN(3)).rejection()).isNull();
         assertThat(cluster.metadata().apply(setN(4)).rejection()).isNotNull();
     }
 
-    private ListOutcome.Listed list(int n) {
-        ListRequest request =
-                new ListRequest("b", new byte[0], null, 10, n, null, null, TIMEOUT_NANOS);
-        ListOutcome outcome =
-                await(listener ->
-                        cluster.node(running().value()).ordinaryKeys().list(request, listener));
-        return (ListOutcome.Listed) outcome;
-    }
+    private ListOutcome list(int n, Quorum.@Nullable Kind kind) {
+ ListRequest request = new ListRequest("b", new byte[0], null, 10, n, null, kind, TIMEOUT_NANOS);
+ return await(listener -> cluster.node(running().value()).ordinaryKeys().list(request, listener));
+ }
 
-    @Test
+ @Test
+ void comparisonFromBeforeTheLastHandoverDoesNotCount() {
+        finishWithoutAbsentMember();
+        cluster.setHasLeader(false);
+        cluster.start(absent.value());
+        confirmDrops();
+        // The member has compared its partitions, and keeps trying to report that.
+        cluster.advanceMillis(10_000);
+        cluster.join("n13"); cluster.start("n13");
+        cluster.advanceRingChange();
+        cluster.advanceRingChange();
+        cluster.advanceMillis(10_000);
+ assertThat(cluster.membership().pendingDrops()).isNotEmpty();
+
+ cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest));
+        List.copyOf(cluster.membership().pendingDrops().keySet()).forEach(member -> cluster.confirmDropped(member.value()));
+        cluster.setHasLeader(true);
+        cluster.advanceMillis(10_000);
+
+        assertThat(cluster.membership().missedChanges().uncomparedOn(absent)).contains(before.partitioner().of(key));
+ }
+
+ @Test
     void strictReadFailsUntilTheMemberHasCaughtUpDespiteACrash() {
         finishWithoutAbsentMember();
         cluster.setHasLeader(false);

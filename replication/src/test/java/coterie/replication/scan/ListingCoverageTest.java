@@ -1,5 +1,6 @@
 package coterie.replication.scan;
 
+import coterie.replication.api.Quorum;
 import static coterie.replication.testkit.ScriptedCluster.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -49,7 +50,8 @@ class ListingCoverageTest {
     private ScriptedCluster cluster = newCluster();
     private final List<String> replicas = replicasOf(KEY);
     private String coordinator = replicas.get(2);
-    private long timeoutNanos = 5_000_000_000L;
+    private Quorum.@Nullable Kind kind;
+ private long timeoutNanos = 5_000_000_000L;
 
     /** The simulated duration of the last request. */
     private int waitedMillis;
@@ -91,7 +93,7 @@ class ListingCoverageTest {
     private ListOutcome list(
             @Nullable Integer n, @Nullable ReplicaCount r, byte @Nullable [] after, int limit) {
         ListRequest request =
-                new ListRequest("b", new byte[0], after, limit, n, r, null, timeoutNanos);
+                new ListRequest("b", new byte[0], after, limit, n, r, kind, timeoutNanos);
         return await(listener -> cluster.node(coordinator).ordinaryKeys().list(request, listener));
     }
 
@@ -237,12 +239,15 @@ class ListingCoverageTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"crash", "reject", "stall"})
-    void listingOfOneReplicaIsPartialUnlessRDemandsMore(String how) {
+    void listingOfOneReplicaFailsUnlessItIsSloppy(String how) {
         store(KEY, VALUE, 3, 0, 1, 2);
         fail(how, replicas.subList(0, 2));
         timeoutNanos = 50_000_000;
 
-        ListOutcome.Listed page = list(null, null);
+ assertThat(list(null, null, null, 1)).isInstanceOfSatisfying(Failure.QuorumNotMet.class, failure -> assertThat(failure.required()).isEqualTo(2));
+
+ kind = Quorum.Kind.SLOPPY;
+ ListOutcome.Listed page = list(null, null);
 
         assertThat(page.keys()).hasSize(1);
         assertThat(page.isPartial()).isTrue();
@@ -286,13 +291,35 @@ class ListingCoverageTest {
         cluster.setMessageFilter((to, message) ->
                 !(message instanceof PeerRequest.Read) || !to.value().equals(replicas.getFirst()));
 
-        ListOutcome.Listed page = list(null, null);
+        ListOutcome.Listed page = list(null, null); assertThat(page.keys()).hasSize(1); assertThat(page.isPartial()).isFalse();
+ kind = Quorum.Kind.SLOPPY;
+ assertThat(list(null, null).isPartial()).isTrue();
+ cluster.advanceMillis(7_000); assertThat(range(null).coverage()).isEqualTo(withoutFirst(false)); }
 
-        assertThat(page.keys()).hasSize(1);
-        assertThat(page.isPartial()).isTrue();
-        cluster.advanceMillis(7_000);
-        assertThat(range(null).coverage()).isEqualTo(withoutFirst(false));
-    }
+ @Test
+ void deletedKeyIsNotListedIfAReplicaWithTheDeleteFailsAfterItsPage() {
+   store(KEY, DELETED, 3, 0, 1);
+   store(KEY, VALUE, 3, 2);
+   cluster.setMessageFilter((to, message) -> !(message instanceof PeerRequest.Read) || !to.value().equals(replicas.getFirst()));
+
+   assertThat(list(null, null, null, 9)).isEqualTo(new ListOutcome.Listed(List.of(), null));
+ }
+
+ @Test
+ void pageEndsBeforeTheFirstKeyThatCannotBeChecked() {
+   Key later = ShardFixture.key(1);
+   store(KEY, VALUE, 3, 0, 1, 2);
+   store(later, DELETED, 3, 0, 1);
+   store(later, VALUE, 3, 2);
+   cluster.setMessageFilter((_, message) -> !(message instanceof PeerRequest.Read));
+
+   ListOutcome.Listed page = (ListOutcome.Listed) list(null, null, null, 9);
+
+   assertThat(page.keys()).containsExactly(KEY.bytes());
+   assertThat(page.isPartial()).isFalse();
+   assertThat(page.next()).isEqualTo(KEY.bytes());
+   assertThat(list(null, null, page.next(), 9)).isInstanceOf(Failure.class);
+ }
 
     @Test
     void ringChangeDuringTheCheckRestartsThePage() {

@@ -1,5 +1,7 @@
 package coterie.replication.strong;
 
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.api.BucketProperties;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Losses;
@@ -157,7 +159,8 @@ class MovingLossesTest extends LossScenario {
     }
 
     @Test
-    void bucketCanBeDroppedWhileTheOnlyCopyThatMayBeIntactIsDown() {
+    void sloppyBucketCanBeDroppedWhileTheOnlyCopyThatMayBeIntactIsDown() {
+ cluster.applyMetadata(new Command.SetBucket(KEY.bucket(), BucketProperties.SLOPPY_DEFAULT));
         put(KEY, VALUE, 3, Quorum.Kind.STRICT);
         List.of(second, third).forEach(node -> cluster.corrupt(node, KEY));
         cluster.crash(owner);

@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
@@ -203,7 +204,8 @@ final class SimulatedClient {
         if (cluster.scenario().hasRegions() && random.nextInt(3) == 0) {
             quorum = quorum.asLocal();
         }
-        return cluster.scenario().churn().changesBucketProperties()
+        if (!cluster.scenario().churn().versions().initial().isAtLeast(ClusterVersion.V0_10)) { quorum = quorum.withExplicitKind(); }
+ return cluster.scenario().churn().changesBucketProperties()
                 ? quorum.withExplicitDefaults()
                 : quorum;
     }

@@ -53,7 +53,10 @@ final class FourNodeCluster {
     }
 
     FourNodeCluster(ExpiryFault fault, Scenario.RepairConfig repair) {
-        Scenario base = Scenario.forScript(1, 0, 0, PlantedFault.NONE);
+ this(fault, repair, Scenario.forScript(1, 0, 0, PlantedFault.NONE).churn());
+ }
+
+ FourNodeCluster(ExpiryFault fault, Scenario.RepairConfig repair, MembershipChurn churn) { Scenario base = Scenario.forScript(1, 0, 0, PlantedFault.NONE);
         Scenario scenario =
                 new Scenario(
                         base.seed(),
@@ -68,8 +71,7 @@ final class FourNodeCluster {
                         Scenario.NetworkFaults.NONE,
                         base.nodeFailures(),
                         LatencyModel.STEADY,
-                        repair,
-                        base.churn(),
+                        repair, churn,
                         base.fault());
         this.fault = fault;
         this.simulation =

@@ -11,8 +11,15 @@ enum Incident {
     /** The process is frozen for half of every second. */
     STUTTER,
     CRASH,
-    RESTART,
-    /** Another node joins. */
+
+ /** The node crashes, and starts again with empty disks. */
+ NEW_DISK,
+
+ /** The node crashes, and another takes its place. */
+ REPLACEMENT,
+ RESTART,
+
+ /** Another node joins. */
     JOIN,
     LEAVE,
     /** Another node asks to join, and must wait until the disk is repaired. */
@@ -32,7 +39,7 @@ enum Incident {
                     JOIN_WITH_FAILED_DISK,
                     ALL_DISKS_SLOW ->
                     true;
-            case FREEZE, STUTTER, CRASH, LEAVE -> false;
+            case FREEZE, STUTTER, CRASH, NEW_DISK, REPLACEMENT, LEAVE -> false;
         };
     }
 }

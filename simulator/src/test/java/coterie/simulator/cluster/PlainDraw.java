@@ -71,8 +71,7 @@ record PlainDraw(
             actions.remove(Action.ACCEPT_LOSS);
         }
         BucketProperties bucket =
-                random.nextInt(6) == 0
-                        ? BucketProperties.DEFAULT
+                random.nextInt(6) < 2 ? BucketProperties.DEFAULT
                         : properties(drawN(random), random);
         return new PlainDraw(
                 scenario,
@@ -207,7 +206,7 @@ record PlainDraw(
     /** The bucket's properties, with the N that its requests name. */
     static BucketProperties inEffect(ClusterMetadata state, String bucket) {
         Integer n = ownN(bucket);
-        BucketProperties stored = state.bucket(bucket);
+        BucketProperties stored = state.bucketInEffect(bucket);
         return n == null
                 ? stored
                 : new BucketProperties(n, stored.r(), stored.w(), stored.kind(), stored.conflict());

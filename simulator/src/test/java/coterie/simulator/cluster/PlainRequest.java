@@ -77,7 +77,12 @@ record PlainRequest(
                                 .anyMatch(verifiedNodes::contains));
     }
 
-    boolean mayBeSloppy() {
+    /** Whether only primaries count and R + W > N, whichever properties the node has used. */
+ boolean promisesOverlap() {
+   return !mayBeSloppy() && settings().stream().allMatch(setting -> setting.r + setting.w > setting.n);
+ }
+
+ boolean mayBeSloppy() {
         return kind == null && buckets().anyMatch(bucket -> bucket.kind() == Quorum.Kind.SLOPPY);
     }
 

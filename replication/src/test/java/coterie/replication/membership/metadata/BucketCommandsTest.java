@@ -95,7 +95,7 @@ class BucketCommandsTest {
                 BucketCommandsTest::someNames,
                 names -> {
                     Command.SetBucket defaults =
-                            new Command.SetBucket("b", BucketProperties.DEFAULT);
+                            new Command.SetBucket("b", BucketProperties.SLOPPY_DEFAULT);
                     Set<Name> others = EnumSet.complementOf(names);
                     Command patch = new Command.PatchBucket(names, setN(5));
 
@@ -150,7 +150,7 @@ class BucketCommandsTest {
 
         assertThat(after(UPGRADE, setN(5), remove).earlierN().values()).containsExactly(5);
         assertThat(after(UPGRADE, setN(5), remove, BEGIN, CLEAR))
-                .isSameAs(BucketProperties.DEFAULT);
+                .isSameAs(BucketProperties.SLOPPY_DEFAULT);
         assertThat(after(UPGRADE, setN(5), remove, setN(3), BEGIN, CLEAR).overwrite()).isTrue();
     }
 

@@ -301,8 +301,8 @@ class ClusterMetadataTest {
     @Test
     void newerFormatsAreRejected() {
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {12}))
-                .withMessageContaining("format 12");
+                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {13}))
+                .withMessageContaining("format 13");
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> MetadataCodec.decodeCommand(new byte[] {1, 99}))
                 .withMessageContaining("99");

@@ -214,7 +214,7 @@ class RangeLossesTest {
                                 + "01000000000000000700"
                                 + "0000000000000001"
                                 + "0000000000000003"
-                                // No missed ring changes follow.
-                                + "000009");
+                                // No missed ring changes follow, and no hints are being drained.
+ + "00000900");
     }
 }

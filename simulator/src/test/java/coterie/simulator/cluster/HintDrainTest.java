@@ -1,0 +1,83 @@
+package coterie.simulator.cluster;
+
+import static coterie.simulator.cluster.FourNodeCluster.KEY;
+import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.testkit.VersionPlan;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.replication.transport.message.WriteRequest;
+import org.junit.jupiter.api.Test;
+
+/** The upgrade that makes buckets strict, while a write is on one primary and in a hint. */
+class HintDrainTest {
+    private final FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE, Scenario.RepairConfig.DEFAULT, MembershipChurn.fixedRing(new VersionPlan(ClusterVersion.V0_9, false)));
+
+    private Object write(String name) {
+        PutRequest put = new PutRequest(KEY, NamedValues.create(name, 0), null, null, null, null, TIMEOUT_NANOS);
+        return cluster.sendAndAwait(listener -> cluster.node(0).ordinaryKeys().put(put, listener::accept));
+    }
+
+    /** Keeps records away from the second and the third primary. */
+    private void blockTwoPrimaries() {
+        cluster.interceptor.dropFilter = (to, message) -> (message instanceof WriteRequest || message instanceof RepairRequest)
+                && (to.equals(cluster.node(1).self()) || to.equals(cluster.node(2).self()) || message instanceof RepairRequest);
+    }
+
+    @Test
+    void upgradeIsFinalOnlyOnceStrictReadsFindTheWritesOfFallbacks() {
+        blockTwoPrimaries();
+        assertThat(write("hinted")).isInstanceOf(WriteOutcome.Written.class);
+
+        cluster.simulation.upgrade();
+        cluster.advanceMillis(60_000);
+
+        assertThat(cluster.node(0).metadata().version()).isEqualTo(ClusterVersion.V0_10);
+        assertThat(cluster.node(0).metadata().isUpgradeFinal()).isFalse();
+        assertThat(cluster.node(0).metadata().bucket(KEY.bucket()).kind()).isEqualTo(Quorum.Kind.SLOPPY);
+
+        cluster.interceptor.dropFilter = (_, _) -> false;
+        for (int step = 0; step < 12_000 && !cluster.node(1).metadata().isUpgradeFinal(); step++) {
+            cluster.advanceMillis(10);
+        }
+        cluster.machines.getFirst().crash();
+
+        assertThat(cluster.node(1).metadata().bucket(KEY.bucket()).kind()).isEqualTo(Quorum.Kind.STRICT);
+        GetRequest get = new GetRequest(KEY, null, null, null, null, TIMEOUT_NANOS);
+        assertThat(cluster.sendAndAwait(listener -> cluster.node(1).ordinaryKeys().get(get, listener::accept)))
+                .isInstanceOfSatisfying(ReadOutcome.Read.class, read -> assertThat(read.siblings().values()).hasSize(1));
+    }
+
+    @Test
+    void fallbacksAcknowledgeNothingWhileHintsAreDrained() {
+        blockTwoPrimaries();
+        assertThat(write("before")).isInstanceOf(WriteOutcome.Written.class);
+
+        cluster.simulation.upgrade();
+        cluster.advanceMillis(2_000);
+
+        assertThat(cluster.node(0).metadata().isDrainingHints()).isTrue();
+        assertThat(write("meanwhile")).isInstanceOf(Failure.QuorumNotMet.class);
+    }
+
+    @Test
+    void drainWaitsForAMemberThatIsDownAndMayHaveHints() {
+        cluster.machines.getLast().crash();
+        cluster.advanceMillis(10_000);
+        cluster.simulation.upgrade();
+        cluster.advanceMillis(30_000);
+        assertThat(cluster.node(0).metadata().isDrainingHints()).isTrue();
+
+        cluster.machines.getLast().start();
+        cluster.advanceMillis(30_000);
+
+        assertThat(cluster.node(0).metadata().isUpgradeFinal()).isTrue();
+    }
+}
