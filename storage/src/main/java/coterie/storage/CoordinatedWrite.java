@@ -1,10 +1,12 @@
 package coterie.storage;
 
+import coterie.storage.map.CounterRemovals;
 import coterie.storage.version.Actor;
 import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.EntryCounts;
 import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -46,7 +48,8 @@ public record CoordinatedWrite(
         CausalContext prunedContext,
         long clusterMillis,
         boolean overwrites,
-        @Nullable Attempt attempt)
+        @Nullable Attempt attempt,
+        RemovalPolicy removals)
         implements Update {
 
     /**
@@ -74,7 +77,8 @@ public record CoordinatedWrite(
                 CausalContext.EMPTY,
                 Value.NO_TIME,
                 false,
-                null);
+                null,
+                RemovalPolicy.LOCAL);
     }
 
     /** Creates a write for a bucket that keeps siblings. */
@@ -95,6 +99,9 @@ public record CoordinatedWrite(
             return Change.WrongType.WRONG_TYPE;
         }
         CausalContext superseded = supersededContext(existing);
+        if (removals.mayReadFirst() && needsMissedWrites(existing, superseded)) {
+            return Change.VersionMismatch.VERSION_MISMATCH;
+        }
         if (attempt != null) {
             CausalContext known = existing.context().join(superseded);
             if (attempt.isCancelledIn(known)) {
@@ -125,7 +132,15 @@ public record CoordinatedWrite(
                 existing.write(
                         superseded,
                         new Sibling(dot, chooseTimestamp(current.siblings()), value, 0, tag));
-        boolean replacedAllSiblings = updated.values().size() == 1;
+        updated =
+                removals.removeCounters(
+                        existing,
+                        updated,
+                        superseded,
+                        new CounterRemovals.Writer(
+                                dot.actor(), dotSource::nextCounter, writtenAtMillis));
+        boolean replacedAllSiblings =
+                updated.values().size() - EntryCounts.of(updated.values()).removals() == 1;
         CausalContext clientContext =
                 replacedAllSiblings ? updated.context() : boundedClientContext(superseded, dot);
         int maxReplicaCount =
@@ -135,6 +150,16 @@ public record CoordinatedWrite(
         return new Change.Store(
                 new StoredRecord(updated, maxReplicaCount, dot.actor(), current.verified()),
                 clientContext);
+    }
+
+    /**
+     * A delete must know the totals that it removes, and any write the removals that it keeps. A
+     * map that has expired here may have been renewed elsewhere.
+     */
+    private boolean needsMissedWrites(Siblings existing, CausalContext superseded) {
+        return (value instanceof Content && existing.hasMapEntries())
+                || ((value instanceof Tombstone || existing.hasCounters())
+                        && !existing.context().covers(superseded));
     }
 
     @Override
@@ -180,7 +205,7 @@ public record CoordinatedWrite(
         int count = 1;
         long bytes = value.sizeBytes();
         for (Sibling sibling : existing.values()) {
-            if (!sibling.isCoveredBy(superseded)) {
+            if (!sibling.isCoveredBy(superseded) && !sibling.value().isCounterRemoval()) {
                 count++;
                 bytes += sibling.value().sizeBytes();
             }
@@ -258,7 +283,8 @@ public record CoordinatedWrite(
             CausalContext prunedContext,
             long writtenAtMillis,
             int replicaCount,
-            long clusterMillis)
+            long clusterMillis,
+            RemovalPolicy removals)
             implements Update {
 
         @Override
@@ -268,11 +294,16 @@ public record CoordinatedWrite(
                 return new Change.UnissuedDot(dotSource.lastCounter());
             }
             for (Sibling sibling : existing.visibleAt(clusterMillis, false).values()) {
-                if (!sibling.isTombstone() && !sibling.isCoveredBy(context)) {
+                if (!sibling.isTombstone()
+                        && !sibling.value().isCounterRemoval()
+                        && !sibling.isCoveredBy(context)) {
                     return new Change.TooManySiblings(values.size());
                 }
             }
             CausalContext superseded = existing.context().join(context.without(prunedContext));
+            if (removals.mayReadFirst() && !existing.context().covers(superseded)) {
+                return Change.VersionMismatch.VERSION_MISMATCH;
+            }
             Dot dot = freshDot(current, dotSource);
             List<Sibling> added = new ArrayList<>(values.size() + 1);
             for (Value value : values) {
@@ -289,7 +320,13 @@ public record CoordinatedWrite(
                                         clusterMillis,
                                         mapExpiresAtMillis));
             }
-            Siblings restored = Siblings.of(superseded.withAllUpTo(dot), added);
+            Siblings restored =
+                    removals.removeCounters(
+                            existing,
+                            Siblings.of(superseded.withAllUpTo(dot), added),
+                            superseded,
+                            new CounterRemovals.Writer(
+                                    dot.actor(), dotSource::nextCounter, writtenAtMillis));
             int maxReplicaCount =
                     current instanceof RecordLookup.Found found
                             ? Math.max(replicaCount, found.record().replicaCount())

@@ -1,6 +1,9 @@
 package coterie.storage;
 
+import static java.util.Objects.requireNonNull;
+
 import coterie.storage.map.CounterFolding;
+import coterie.storage.map.CounterRemovals;
 import coterie.storage.map.EntrySearch;
 import coterie.storage.map.IdBlock;
 import coterie.storage.map.IdSpace;
@@ -9,8 +12,10 @@ import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Actor;
 import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.EntryCounts;
+import coterie.storage.version.EntryLayout;
 import coterie.storage.version.MapExpiry;
 import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
@@ -46,9 +51,10 @@ import org.jspecify.annotations.Nullable;
  * @param idMillis the latest possible cluster time, so that a clock step cannot expire a request id
  *     early
  * @param maxSingleIds how many ids get entries of their own before {@link IdBlock}s are used, or
- *     {@link #NO_BLOCKS}. Blocks are a last resort, because an increment revives its whole block
- *     after a concurrent removal
+ *     {@link #NO_BLOCKS}. Blocks are a last resort, because an increment sends its whole block
  * @param attempt the client's attempt, or null. It must be null for an increment
+ * @param recordsShares whether every member can read {@link CounterRemovals} and the origins of
+ *     shares
  */
 public record MapWrite(
         MapUpdate update,
@@ -60,7 +66,8 @@ public record MapWrite(
         long clusterMillis,
         long idMillis,
         int maxSingleIds,
-        @Nullable Attempt attempt)
+        @Nullable Attempt attempt,
+        boolean recordsShares)
         implements Update {
 
     /** For a cluster in which some member cannot read blocks. */
@@ -69,12 +76,16 @@ public record MapWrite(
     /** An older block is final, long before it can be listed for folding. */
     private static final long MAX_OPEN_BLOCK_MILLIS = CounterFolding.RETRY_WINDOW_MILLIS / 2;
 
+    /**
+     * Renewals that overtake each other move the expiry back a little. That is within the error of
+     * the clocks, and must not cost a scan of the map.
+     */
+    private static final long MAX_REORDERING_MILLIS = 1_000;
+
     /** The estimated size of an encoded removal. */
     private static final long REMOVAL_BYTES = 16;
 
-    /**
-     * The generations of this many ended markers stay, in case this replica has missed a renewal.
-     */
+    /** The generations of this many ended markers stay, in case the read has missed a renewal. */
     static final int MAX_ENDED_MARKERS = 4;
 
     /** Creates a write that has read no markers, for a cluster whose clocks have not stepped. */
@@ -96,7 +107,8 @@ public record MapWrite(
                 clusterMillis,
                 clusterMillis,
                 maxSingleIds,
-                null);
+                null,
+                true);
     }
 
     public IdSpace idSpace() {
@@ -114,8 +126,7 @@ public record MapWrite(
     /** An increment with a request id. */
     private static final class IdIncrement {
         final IdBlock.IdHash id;
-        @Nullable IdBlock openBlock;
-        long openBlockMillis = Long.MIN_VALUE;
+
         boolean counterExists;
 
         IdIncrement(MapEntry entry) {
@@ -159,6 +170,13 @@ public record MapWrite(
         StoredRecord base = new StoredRecord(existing, maxReplicaCount, actor, current.verified());
         MapExpiry stored = MapExpiry.of(existing.values());
         MapExpiry expiry = stored.at(nowMillis());
+        if (readSiblings.context().isEmpty() && readMarkers.context().isEmpty()) {
+            // The entries that have expired here may have been renewed, so only a read frees them.
+            Change change = new Edit(base, existing, expiry, activeActor).apply(current, dotSource);
+            return change instanceof Change.WriteRejection && expiry.hasEndedGeneration()
+                    ? Change.VersionMismatch.VERSION_MISMATCH
+                    : change;
+        }
         // Expired entries give way to an update that needs their space, the oldest first.
         for (int spared = MAX_ENDED_MARKERS; ; spared /= 2) {
             Siblings kept =
@@ -206,6 +224,14 @@ public record MapWrite(
         private final Set<String> cleared = new HashSet<>();
         private final List<Sibling> superseded = new ArrayList<>();
 
+        /** The subtotals that the update removes, rather than extends. */
+        private final List<Sibling> removedTotals = new ArrayList<>();
+
+        /** This actor's latest running total and latest block of each incremented counter. */
+        private final Map<String, Sibling> ownTotals = new HashMap<>();
+
+        private final Map<String, Sibling> ownBlocks = new HashMap<>();
+
         Edit(StoredRecord base, Siblings before, MapExpiry expiry, @Nullable Actor activeActor) {
             this.base = base;
             this.before = before;
@@ -221,6 +247,13 @@ public record MapWrite(
                             || MapExpiry.hasMarkers(base.siblings().values());
             this.drafts = drafts(involvesExpiry ? expiry.sinceMillis(nowMillis()) : Long.MIN_VALUE);
             this.activeActor = activeActor;
+            if (before.values().size() < base.siblings().values().size()) {
+                Set<Dot> kept = new HashSet<>(Siblings.dotsOf(before.values()));
+                base.siblings().values().stream()
+                        .filter(sibling ->
+                                sibling.value().isCounterTotal() && !kept.contains(sibling.dot()))
+                        .forEach(removedTotals::add);
+            }
             update.removedFields().forEach(cleared::add);
             update.removed().forEach(entry -> removed.add(entry.identity()));
             for (MapEntry entry : update.added()) {
@@ -240,11 +273,19 @@ public record MapWrite(
 
         Change apply(RecordLookup current, DotSource dotSource) {
             for (Sibling sibling : EntrySearch.affectedBy(update, existing)) {
-                if (sibling.value().isExpiryMarker() || expiry.hasExpired(sibling)) {
+                if (sibling.value().isExpiryMarker() || sibling.value().isCounterRemoval()) {
                     continue;
                 }
                 MapEntry entry = MapEntry.of(sibling);
                 IdBlock block = entry == null ? IdBlock.of(sibling) : null;
+                if (expiry.hasExpired(sibling)) {
+                    // A late renewal must not bring back what the update removes.
+                    if ((entry != null && isRemoved(sibling, entry))
+                            || (block != null && isRemoved(sibling, block))) {
+                        remove(sibling);
+                    }
+                    continue;
+                }
                 if (entry == null && block == null && !sibling.isTombstone()) {
                     return Change.WrongType.WRONG_TYPE;
                 }
@@ -255,9 +296,11 @@ public record MapWrite(
                             existing.context(),
                             MapPatch.between(base.siblings(), base.siblings()));
                 }
-                if (sibling.isTombstone()
-                        || (entry != null && supersedes(sibling, entry))
-                        || (block != null && supersedes(sibling, block))) {
+                if (entry != null) {
+                    visit(sibling, entry);
+                } else if (block != null) {
+                    visit(sibling, block);
+                } else {
                     superseded.add(sibling);
                 }
             }
@@ -273,38 +316,48 @@ public record MapWrite(
             return increment != null && block.contains(increment.id);
         }
 
-        private boolean supersedes(Sibling sibling, MapEntry entry) {
+        private void visit(Sibling sibling, MapEntry entry) {
             if (attempt != null && (context == null || !sibling.isCoveredBy(context))) {
                 // Cancelling the new entry would lose this one too, which the client has not seen.
                 drafts.computeIfPresent(
                         entry.identity(),
                         (_, draft) -> new Draft(draft.entry(), draft.timestampMillis(), null));
             }
-            boolean isRemoved =
-                    cleared.contains(entry.field()) || removed.contains(entry.identity());
-            return (isRemoved && wasObserved(sibling))
-                    || trySupersede(sibling, entry, activeActor, drafts);
+            if (isRemoved(sibling, entry)) {
+                remove(sibling);
+            } else if (entry.isRunningTotal() && sibling.dot().actor().equals(activeActor)) {
+                ownTotals.put(entry.field(), sibling);
+            } else if (trySupersede(sibling, entry, drafts)) {
+                superseded.add(sibling);
+            }
         }
 
-        private boolean supersedes(Sibling sibling, IdBlock block) {
-            if (cleared.contains(block.field()) && wasObserved(sibling)) {
-                return true;
-            }
+        private void visit(Sibling sibling, IdBlock block) {
             IdIncrement increment = idIncrements.get(block.field());
-            if (increment == null) {
-                return false;
+            if (isRemoved(sibling, block)) {
+                remove(sibling);
+            } else if (increment != null) {
+                increment.counterExists = true;
+                if (sibling.dot().actor().equals(activeActor)) {
+                    ownBlocks.put(block.field(), sibling);
+                }
             }
-            increment.counterExists = true;
-            if (!usesBlocks
-                    || increment.openBlock != null
-                    || block.isFull()
-                    || !sibling.dot().actor().equals(activeActor)
-                    || Math.abs(idMillis - sibling.writtenAtMillis()) > MAX_OPEN_BLOCK_MILLIS) {
-                return false;
+        }
+
+        private boolean isRemoved(Sibling sibling, MapEntry entry) {
+            return (cleared.contains(entry.field()) || removed.contains(entry.identity()))
+                    && wasObserved(sibling);
+        }
+
+        private boolean isRemoved(Sibling sibling, IdBlock block) {
+            return cleared.contains(block.field()) && wasObserved(sibling);
+        }
+
+        private void remove(Sibling sibling) {
+            superseded.add(sibling);
+            if (sibling.value().isCounterTotal()) {
+                removedTotals.add(sibling);
             }
-            increment.openBlock = block;
-            increment.openBlockMillis = sibling.writtenAtMillis();
-            return true;
         }
 
         private Change store(RecordLookup current, DotSource dotSource) {
@@ -328,12 +381,17 @@ public record MapWrite(
                 // Without a dot, replicas would have equal contexts but different entries.
                 added.add(new Sibling(dot, writtenAtMillis, Tombstone.TOMBSTONE));
             }
+            superseded.sort(Comparator.comparing(Sibling::dot));
             MapPatch patch =
                     new MapPatch(
                             existing.context(),
                             Siblings.dotsOf(superseded),
                             Siblings.of(existing.context().withAllUpTo(dot), added));
             Siblings updated = patch.applyTo(existing);
+            if (recordsShares && (!removedTotals.isEmpty() || shortensExpiry())) {
+                updated = withRemovals(updated, dot.actor(), dotSource);
+                patch = MapPatch.between(existing, updated);
+            }
             boolean mayAddCounter = false;
             for (IdIncrement increment : idIncrements.values()) {
                 mayAddCounter |= !increment.counterExists;
@@ -355,15 +413,30 @@ public record MapWrite(
                             : null);
         }
 
+        private boolean shortensExpiry() {
+            return update.expiresAtMillis().orElse(Value.NEVER)
+                            < expiry.expiresAtMillis() - MAX_REORDERING_MILLIS
+                    && existing.hasCounters();
+        }
+
+        private Siblings withRemovals(Siblings updated, Actor actor, DotSource dotSource) {
+            long millis = Math.max(nowMillis(), expiry.sinceMillis(nowMillis()));
+            CounterRemovals.Writer writer =
+                    new CounterRemovals.Writer(actor, dotSource::nextCounter, millis);
+            Siblings recorded = CounterRemovals.record(existing, updated, removedTotals, writer);
+            return shortensExpiry()
+                    ? CounterRemovals.recordForExpiry(recorded, expiry, writer)
+                    : recorded;
+        }
+
         /**
          * An update that keeps the expiry leaves the markers alone. A copy would survive a
          * concurrent delete, and make the key's next map expire.
          */
         private void supersedeMarkers() {
-            List<Sibling> markers = expiry.liveMarkers();
-            if (!keepsExpiry && !markers.isEmpty()) {
-                superseded.addAll(markers);
-                superseded.sort(Comparator.comparing(Sibling::dot));
+
+            if (!keepsExpiry) {
+                superseded.addAll(expiry.liveMarkers());
             }
         }
 
@@ -388,18 +461,45 @@ public record MapWrite(
             MapEntry entry = draft.entry();
             IdIncrement increment =
                     usesBlocks && entry.hasRequestId() ? idIncrements.get(entry.field()) : null;
-            if (increment == null) {
-                return new Sibling(
-                        dot, writeTime(draft.timestampMillis()), entry.toContent(), 0, draft.tag());
+            if (increment != null) {
+                return toBlock(draft, increment.id, dot);
             }
-            IdBlock block =
-                    increment.openBlock == null
-                            ? IdBlock.empty(entry.field())
-                            : increment.openBlock;
+            Sibling total = entry.isRunningTotal() ? ownTotals.get(entry.field()) : null;
+            Content content =
+                    total == null
+                            ? entry.toContent()
+                            : extend(
+                                    total,
+                                    entry.plus(requireNonNull(MapEntry.of(total))).toContent());
+            return new Sibling(dot, writeTime(draft.timestampMillis()), content, 0, draft.tag());
+        }
+
+        private Sibling toBlock(Draft draft, IdBlock.IdHash id, Dot dot) {
+            String field = draft.entry().field();
+            long amount = draft.entry().total().longValueExact();
+            Sibling latest = ownBlocks.get(field);
+            IdBlock block = latest == null ? null : IdBlock.of(latest);
+            if (latest == null
+                    || block == null
+                    || block.isFull()
+                    || Math.abs(idMillis - latest.writtenAtMillis()) > MAX_OPEN_BLOCK_MILLIS) {
+                return new Sibling(
+                        dot,
+                        writeTime(draft.timestampMillis()),
+                        IdBlock.empty(field).plus(id, amount).toContent());
+            }
             return new Sibling(
                     dot,
-                    writeTime(Math.max(draft.timestampMillis(), increment.openBlockMillis)),
-                    block.plus(increment.id, entry.total().longValueExact()).toContent());
+                    writeTime(Math.max(draft.timestampMillis(), latest.writtenAtMillis())),
+                    extend(latest, block.plus(id, amount).toContent()));
+        }
+
+        /** Replaces a share with its next version. */
+        private Content extend(Sibling share, Content next) {
+            superseded.add(share);
+            return recordsShares || EntryLayout.hasOrigin(share.value())
+                    ? EntryLayout.extending(share, next)
+                    : next;
         }
     }
 
@@ -422,21 +522,17 @@ public record MapWrite(
      * context.
      */
     private boolean wasObserved(Sibling sibling) {
-        return readSiblings.context().covers(sibling.dot())
-                && (context == null
-                        || sibling.value().isCounterTotal()
-                        || context.covers(sibling.dot()));
+        return CounterRemovals.mayIncludeSeen(sibling, readSiblings.context())
+                || (readSiblings.context().covers(sibling.dot())
+                        && (context == null || context.covers(sibling.dot())));
     }
 
     /**
-     * Returns whether a draft replaces this entry. If so, a counter's draft adds the old subtotal,
-     * and a register's draft gets a later timestamp than the old entry.
+     * Returns whether a draft replaces this entry. If so, a register's draft gets a later timestamp
+     * than the old entry.
      */
     private static boolean trySupersede(
-            Sibling sibling,
-            MapEntry entry,
-            @Nullable Actor activeActor,
-            Map<MapEntry.Identity, Draft> drafts) {
+            Sibling sibling, MapEntry entry, Map<MapEntry.Identity, Draft> drafts) {
         MapEntry.Identity identity = entry.identity();
         Draft draft = drafts.get(identity);
         if (draft == null) {
@@ -444,12 +540,7 @@ public record MapWrite(
         }
         switch (entry.kind()) {
             case COUNTER -> {
-                if (!entry.isRunningTotal() || !sibling.dot().actor().equals(activeActor)) {
-                    return false;
-                }
-                drafts.put(
-                        identity,
-                        new Draft(draft.entry().plus(entry), draft.timestampMillis(), null));
+                return false;
             }
             case REGISTER ->
                     drafts.put(

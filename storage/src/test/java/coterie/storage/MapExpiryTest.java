@@ -8,10 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
+import coterie.storage.version.EntryCounts;
 import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
+import java.math.BigInteger;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -84,6 +86,66 @@ class MapExpiryTest {
         assertThat(flagsAt(LATER)).containsExactly("b");
     }
 
+    /** Returns the count once b, which has missed the changes at a, has added 1 after their end. */
+    private long countAfterLateIncrement() {
+        b.wallMillis = SOON;
+        b.clusterMillis = SOON;
+        b.increment("", 1);
+        return countAt(SOON);
+    }
+
+    private long countAt(long millis) {
+        mergeAll(a, b);
+        return MapView.of(a.siblings().visibleAt(millis, false))
+                .counters()
+                .getOrDefault("n", BigInteger.ZERO)
+                .longValueExact();
+    }
+
+    private void shortenAfterCounting(long amount, long expiresAtMillis) {
+        b.increment("", amount);
+        a.merge(b.siblings());
+        a.update(enabling("a").expiringAt(expiresAtMillis));
+    }
+
+    @Test
+    void anIncrementThatMissedAShorteningCountsAloneAlsoOnceTheOldMapIsFreed() {
+        shortenAfterCounting(600, LATER);
+        shortenAfterCounting(400, SOON);
+        assertThat(EntryCounts.of(a.siblings().values()).removals()).isOne();
+        assertThat(a.counterValue()).isEqualTo(1_000);
+
+        assertThat(countAfterLateIncrement()).isOne();
+
+        a.clusterMillis = SOON;
+        a.update(enabling("next").expiringAt(LATER));
+        assertThat(countAt(SOON)).isOne();
+        a.apply(new ExpireValues(SOON, SOON));
+        a.foldAll();
+        assertThat(countAt(SOON)).isOne();
+        assertThat(countAt(LATER)).isZero();
+    }
+
+    @Test
+    void aShorteningThatIsUndoneRemovesNoCount() {
+        shortenAfterCounting(1_000, SOON);
+        a.update(enabling("a").expiringAt(LATER));
+
+        assertThat(countAfterLateIncrement()).isEqualTo(1_001);
+    }
+
+    @Test
+    void anExpiredShareThatGivesWayDoesNotReturn() {
+        b.update(adding(MapEntry.counter("n", "", 1_000)).expiringAt(SOON));
+        mergeAll(a, b);
+        b.increment("", 1);
+        a.clusterMillis = SOON;
+
+        a.update(new MapUpdate(List.of(MapEntry.flag("x".repeat(97))), List.of(), List.of(), 100));
+
+        assertThat(countAt(SOON)).isLessThanOrEqualTo(1);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 256})
     void entriesFromAFastClockExpireWithTheMap(int maxSingleIds) {
@@ -100,7 +162,8 @@ class MapExpiryTest {
                         NOW_MILLIS,
                         LATER,
                         maxSingleIds,
-                        null));
+                        null,
+                        true));
 
         assertThat(a.siblings().visibleAt(SOON, false).values()).isEmpty();
     }
@@ -119,7 +182,8 @@ class MapExpiryTest {
                         b.clusterMillis,
                         b.clusterMillis,
                         256,
-                        null));
+                        null,
+                        true));
     }
 
     @ParameterizedTest
@@ -164,7 +228,8 @@ class MapExpiryTest {
                         NOW_MILLIS,
                         LATER,
                         256,
-                        null));
+                        null,
+                        true));
         a.clusterMillis = Value.NO_TIME;
         a.wallMillis = LATER;
         a.update(enabling("c"));

@@ -21,6 +21,7 @@ final class MapReplica implements DotSource {
     long wallMillis = NOW_MILLIS;
     long clusterMillis = NOW_MILLIS;
     int maxSingleIds = 256;
+    boolean recordsShares = true;
     private long incarnation;
     private long counter;
 
@@ -74,7 +75,17 @@ final class MapReplica implements DotSource {
     Change update(MapUpdate update, Siblings readSiblings, @Nullable CausalContext context) {
         return apply(
                 new MapWrite(
-                        update, readSiblings, context, wallMillis, 3, clusterMillis, maxSingleIds));
+                        update,
+                        readSiblings,
+                        Siblings.NONE,
+                        context,
+                        wallMillis,
+                        3,
+                        clusterMillis,
+                        clusterMillis,
+                        maxSingleIds,
+                        null,
+                        recordsShares));
     }
 
     /** Applies an update whose removals are based on this replica's current state. */
@@ -89,7 +100,30 @@ final class MapReplica implements DotSource {
     Change write(Value value, @Nullable CausalContext context) {
         return apply(
                 new CoordinatedWrite(
-                        context, value, wallMillis, 3, new SiblingLimits(100, 1 << 20)));
+                        context,
+                        value,
+                        wallMillis,
+                        3,
+                        new SiblingLimits(100, 1 << 20),
+                        false,
+                        CausalContext.EMPTY,
+                        Value.NO_TIME,
+                        false,
+                        null,
+                        new RemovalPolicy(recordsShares, false)));
+    }
+
+    Change restore(List<Value> values) {
+        return apply(
+                new CoordinatedWrite.Restore(
+                        values,
+                        Value.NEVER,
+                        siblings().context(),
+                        CausalContext.EMPTY,
+                        wallMillis,
+                        3,
+                        clusterMillis,
+                        RemovalPolicy.LOCAL));
     }
 
     void foldAll() {

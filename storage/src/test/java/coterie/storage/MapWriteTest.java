@@ -8,12 +8,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.property.Property;
 import coterie.storage.map.CounterFolding;
+import coterie.storage.map.CounterRemovals;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
+import coterie.storage.version.EntryCounts;
+import coterie.storage.version.EntryLayout;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
+import coterie.storage.version.Tombstone;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -108,6 +112,89 @@ class MapWriteTest {
 
         assertThat(a.view().sets()).isEqualTo(Map.of("n", Set.of("later")));
         assertThat(a.view().counters()).isEmpty();
+    }
+
+    @Test
+    void aDeleteKeepsTheSubtotalsOfWhichItsContextHasSeenNothing() {
+        a.increment("", 1);
+        CausalContext context = a.siblings().context();
+        a.increment("", 2);
+        a.increment("id", 4);
+        b.increment("", 8);
+        mergeAll(a, b);
+
+        b.write(Tombstone.TOMBSTONE, context);
+
+        assertThat(b.counterValue()).isEqualTo(12);
+    }
+
+    @Test
+    void aDeleteRemovesAFoldedTotalThatIncludesWhatItsContextHasSeen() {
+        b.increment("seen", 1_000);
+        CausalContext context = b.siblings().context();
+        a.increment("unseen", 1);
+        mergeAll(a, b);
+        a.foldAll();
+
+        a.write(Tombstone.TOMBSTONE, context);
+
+        assertThat(a.siblings().isAbsent()).isTrue();
+    }
+
+    @Test
+    void theOldestIdleRemovalsGiveWayAtTheLimit() {
+        a.increment("", 1_000);
+        b.merge(a.siblings());
+        b.update(clearing("n"));
+        a.update(
+                adding(
+                        IntStream.range(1, CounterRemovals.MAX_IDLE)
+                                .mapToObj(i -> MapEntry.counter("c" + i, "", 1))
+                                .toArray(MapEntry[]::new)));
+        b.wallMillis++;
+
+        for (String field : List.of("c1", "one more")) {
+            a.merge(b.siblings());
+            a.update(adding(MapEntry.counter(field, "", 1)));
+            b.merge(a.siblings());
+            b.write(Tombstone.TOMBSTONE, null);
+
+            assertThat(EntryCounts.of(b.siblings().values()).removals())
+                    .isEqualTo(CounterRemovals.MAX_IDLE);
+        }
+        assertThat(b.siblings().values())
+                .allMatch(sibling -> sibling.writtenAtMillis() == b.wallMillis);
+        assertThat(b.siblings().isAbsent()).isTrue();
+    }
+
+    @Test
+    void untilTheUpgradeIsFinalNoEntryHasANewFormatAndOlderSharesAreRemovedExactlyAfterIt() {
+        a.recordsShares = false;
+        b.recordsShares = false;
+        for (Runnable removal :
+                List.<Runnable>of(
+                        () -> b.update(clearing("n")),
+                        () -> b.write(Tombstone.TOMBSTONE, null),
+                        () -> {})) {
+            a.increment("", 600);
+            a.increment("", 400);
+            b.merge(a.siblings());
+            removal.run();
+            mergeAll(a, b);
+            assertThat(a.siblings().values())
+                    .noneMatch(sibling ->
+                            sibling.value().isCounterRemoval()
+                                    || (sibling.value().isMapEntry()
+                                            && EntryLayout.hasOrigin(sibling.value())));
+        }
+        a.recordsShares = true;
+        b.recordsShares = true;
+
+        b.update(clearing("n"));
+        a.increment("", 1);
+        mergeAll(a, b);
+
+        assertThat(b.counterValue()).isOne();
     }
 
     @Test

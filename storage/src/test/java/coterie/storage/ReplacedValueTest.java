@@ -106,7 +106,8 @@ class ReplacedValueTest {
                                 context(random),
                                 random.nextInt(4),
                                 random.nextInt(5) == 0,
-                                attempt(random));
+                                attempt(random),
+                                RemovalPolicy.LOCAL);
         return new Example(new StoredRecord(siblings(random), 3, null, true), update);
     }
 

@@ -254,7 +254,8 @@ final class ResendHistory {
                     nowMillis,
                     nowMillis,
                     MapWrite.NO_BLOCKS,
-                    attempt);
+                    attempt,
+                    true);
         }
         Value value =
                 switch (request.kind) {
@@ -276,7 +277,8 @@ final class ResendHistory {
                 CausalContext.EMPTY,
                 nowMillis,
                 request.kind == Kind.OVERWRITE,
-                attempt);
+                attempt,
+                RemovalPolicy.LOCAL);
     }
 
     /** The commit log's patch must reproduce the record, and a replica's must act like a merge. */

@@ -65,7 +65,8 @@ class ResendLawsTest {
                 CausalContext.EMPTY,
                 10,
                 false,
-                attempt);
+                attempt,
+                RemovalPolicy.LOCAL);
     }
 
     @Test
@@ -102,7 +103,8 @@ class ResendLawsTest {
                                             CausalContext.EMPTY,
                                             0,
                                             false,
-                                            new Attempt(7, number))))
+                                            new Attempt(7, number),
+                                            RemovalPolicy.LOCAL)))
                     .isInstanceOf(Change.Store.class);
         }
     }
@@ -128,7 +130,8 @@ class ResendLawsTest {
                                             now,
                                             now,
                                             MapWrite.NO_BLOCKS,
-                                            new Attempt(7, number))))
+                                            new Attempt(7, number),
+                                            true)))
                     .isInstanceOf(Change.Store.class);
         }
     }

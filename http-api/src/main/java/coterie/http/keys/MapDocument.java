@@ -38,6 +38,9 @@ public final class MapDocument {
         Dot lowestDot = null;
         long latestMillis = Long.MIN_VALUE;
         for (Sibling sibling : siblings.values()) {
+            if (sibling.value().isCounterRemoval()) {
+                continue;
+            }
             if (sibling.value().isMapEntry()) {
                 lowestDot = lowestDot == null ? sibling.dot() : lowestDot;
             } else if (!sibling.isTombstone()) {

@@ -10,6 +10,7 @@ import coterie.storage.Change;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.DotSource;
 import coterie.storage.RecordLookup;
+import coterie.storage.RemovalPolicy;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
@@ -49,7 +50,8 @@ class RestoreBodyTest {
                         CausalContext.EMPTY,
                         1_100,
                         3,
-                        1_000);
+                        1_000,
+                        RemovalPolicy.LOCAL);
         return ((Change.Store)
                         write.apply(
                                 RecordLookup.Missing.MISSING, new Dots(replica, new AtomicLong())))

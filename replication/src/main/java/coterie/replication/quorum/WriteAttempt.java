@@ -23,7 +23,9 @@ import coterie.storage.CoordinatedWrite;
 import coterie.storage.HybridClock;
 import coterie.storage.MapWrite;
 import coterie.storage.Merge;
+import coterie.storage.RemovalPolicy;
 import coterie.storage.ReplicatedRecord;
+import coterie.storage.Update;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Sibling;
@@ -113,10 +115,26 @@ final class WriteAttempt {
                                             toWrite(value, hints.siblings()), Siblings.NONE));
             return;
         }
+        replace(operation, toWrite(value, Siblings.NONE));
+    }
+
+    /** Starts a write of the whole key, after merging what was read for it. */
+    private void replace(WriteOperation operation, Update write) {
         if (readSiblings != null) {
             shard.engine().update(request.key(), new Merge(toRecord(readSiblings), false), _ -> {});
         }
-        operation.start(toWrite(value, Siblings.NONE), Siblings.NONE);
+        operation
+                .onMismatch(
+                        () -> readMajority(ReadPurpose.REPLACE, needsMajority(), this::restartWith))
+                .start(write, Siblings.NONE);
+    }
+
+    private RemovalPolicy removalPolicy() {
+        return new RemovalPolicy(recordsShares(), readSiblings == null && self.isPrimary());
+    }
+
+    private boolean recordsShares() {
+        return shard.rings().metadata().supports(ClusterVersion.V0_10);
     }
 
     /**
@@ -145,7 +163,8 @@ final class WriteAttempt {
                 coordinator.prunedEntries().forKey(request.key()),
                 shard.clusterClock().millis(),
                 request.options().overwrites(),
-                request.options().attempt());
+                request.options().attempt(),
+                removalPolicy());
     }
 
     /**
@@ -225,7 +244,8 @@ final class WriteAttempt {
                         shard.rings().metadata().supports(ClusterVersion.V0_4)
                                 ? MapUpdate.MAX_ENTRIES
                                 : MapWrite.NO_BLOCKS,
-                        request.options().attempt());
+                        request.options().attempt(),
+                        recordsShares());
         newOperation().onMismatch(this::catchUp).start(write, write.readSiblings());
     }
 
@@ -246,8 +266,9 @@ final class WriteAttempt {
                                 ? shard.clusterClock().upperBoundMillis()
                                 : shard.environment().wallMillis(),
                         quorum.maxReplicaCount(),
-                        shard.clusterClock().millis());
-        newOperation().start(write, Siblings.NONE);
+                        shard.clusterClock().millis(),
+                        removalPolicy());
+        replace(newOperation(), write);
     }
 
     /** The storage may have objected to a map or value whose deletion it has missed. */

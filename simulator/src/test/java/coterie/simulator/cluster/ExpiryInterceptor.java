@@ -207,7 +207,8 @@ final class ExpiryInterceptor implements Interceptor {
                 write.prunedContext(),
                 clusterMillis,
                 write.overwrites(),
-                null);
+                null,
+                write.removals());
     }
 
     private Siblings withTtlFromArrival(Siblings siblings) {

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Clients of maps in a simulation with random failures. */
@@ -37,17 +38,22 @@ final class MapWorkload {
     private static final long TIMEOUT_NANOS = 2 * SECOND_NANOS;
     private static final int MAX_TRIES = 8;
 
-    /**
-     * This key is also cleared and deleted, so it may lack any update, but it must never count an
-     * increment twice.
-     */
+    /** A request that has timed out may still be in a queue, or in a paused process. */
+    private static final long MAX_REMOVAL_NANOS = 35 * TIMEOUT_NANOS;
+
+    /** This key is also cleared and deleted. */
     private static final Key RESET_KEY = key("reset");
 
-    private static final List<Key> KEYS = List.of(key("one"), key("other"), RESET_KEY);
+    /** This key is also cleared and deleted, and expires often, so it may lack any update. */
+    private static final Key EXPIRING_KEY = key("expiring");
+
+    private static final List<Key> KEYS =
+            List.of(key("one"), key("other"), RESET_KEY, EXPIRING_KEY);
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
     private final Map<Key, ExpectedMap> expected = new TreeMap<>();
+    private final List<String> violations = new ArrayList<>();
     private int nextId;
     private int acknowledgedCount;
     private boolean isPaused;
@@ -59,10 +65,29 @@ final class MapWorkload {
     private static final class ExpectedMap {
         final Map<String, Long> sentBits = new TreeMap<>();
         final Map<String, Long> acknowledgedBits = new TreeMap<>();
+
+        /** Each further attempt of an increment may count again after a removal. */
+        final Map<String, Long> retriedBits = new TreeMap<>();
+
+        /** The increments that were acknowledged before an acknowledged removal began. */
+        final Map<String, Long> removedBits = new TreeMap<>();
+
+        /** The increments that some removal may have seen. */
+        final Map<String, Long> removableBits = new TreeMap<>();
+
+        /** Until then, a removal may be in progress. */
+        long removingUntilNanos = Long.MIN_VALUE;
+
         final List<String> present = new ArrayList<>();
         final Set<String> absent = new TreeSet<>();
         final Set<String> readded = new TreeSet<>();
         int increments;
+
+        void recordRetry(MapEntry entry) {
+            if (entry.hasRequestId()) {
+                addBits(retriedBits, Map.of(entry.field(), entry.total().longValueExact()));
+            }
+        }
 
         /** An increment with a request id is exempt, because another attempt may apply it. */
         void recordNotApplied(MapEntry entry) {
@@ -106,8 +131,12 @@ final class MapWorkload {
         }
         Key key = KEYS.get(random.nextInt(KEYS.size()));
         ExpectedMap map = Objects.requireNonNull(expected.get(key));
-        if (key.equals(RESET_KEY) && random.nextInt(25) == 0) {
-            reset(map);
+        if (isReset(key)) {
+            checkRemovedIncrements(key, map);
+            if (!isHealing && random.nextInt(key.equals(RESET_KEY) ? 8 : 25) == 0) {
+                reset(key, map);
+                increment(key, map, "");
+            }
         }
         switch (random.nextInt(8)) {
             case 0, 1, 2 -> increment(key, map, "");
@@ -125,6 +154,9 @@ final class MapWorkload {
         String field = "n" + map.increments / 30;
         long amount = 1L << (2 * (map.increments++ % 30));
         map.sentBits.merge(field, amount, Long::sum);
+        if (nowNanos() <= map.removingUntilNanos) {
+            map.removableBits.merge(field, amount, Long::sum);
+        }
         send(
                 key,
                 List.of(MapEntry.counter(field, requestId, amount)),
@@ -134,9 +166,65 @@ final class MapWorkload {
                 () -> map.acknowledgedBits.merge(field, amount, (bits, bit) -> bits | bit));
     }
 
-    private void reset(ExpectedMap map) {
+    private static boolean isReset(Key key) {
+        return key.equals(RESET_KEY) || key.equals(EXPIRING_KEY);
+    }
+
+    private long nowNanos() {
+        return cluster.scheduler().time().nanos();
+    }
+
+    private static void addBits(Map<String, Long> target, Map<String, Long> added) {
+        added.forEach((field, bits) -> target.merge(field, bits, (old, more) -> old | more));
+    }
+
+    private void checkRemovedIncrements(Key key, ExpectedMap map) {
+        Map<String, Long> removedBits = new TreeMap<>(map.removedBits);
+        read(key, siblings -> checkRemoved(key, map, removedBits, MapView.of(siblings)));
+    }
+
+    private void checkRemoved(
+            Key key, ExpectedMap map, Map<String, Long> removedBits, MapView view) {
+        removedBits.forEach((field, removed) -> {
+            long count = view.counters().getOrDefault(field, BigInteger.ZERO).longValueExact();
+            long returned = count & removed & ~map.retriedBits.getOrDefault(field, 0L);
+            if (returned != 0) {
+                violations.add(
+                        "%s %s is %s, of which %s was removed"
+                                .formatted(key, field, count, returned));
+            }
+        });
+    }
+
+    private void read(Key key, Consumer<Siblings> onRead) {
+        if (cluster.servingProcesses().isEmpty()) {
+            return;
+        }
+        anyNode()
+                .ordinaryKeys()
+                .get(
+                        new GetRequest(
+                                key,
+                                null,
+                                null,
+                                ReplicaCount.Symbolic.ALL,
+                                Quorum.Kind.STRICT,
+                                TIMEOUT_NANOS),
+                        outcome -> {
+                            if (outcome instanceof ReadOutcome.Read read) {
+                                onRead.accept(read.siblings());
+                            }
+                        });
+    }
+
+    private void reset(Key key, ExpectedMap map) {
+        boolean isDelete = random.nextBoolean();
+        Map<String, Long> seenBits = new TreeMap<>(map.acknowledgedBits);
+        seenBits.keySet().removeIf(field -> !isDelete && !field.equals("n" + map.increments / 30));
+        addBits(map.removableBits, map.sentBits);
+        map.removingUntilNanos = nowNanos() + MAX_REMOVAL_NANOS;
         KeyWrite action =
-                random.nextBoolean()
+                isDelete
                         ? KeyWrite.Store.DELETE
                         : new KeyWrite.UpdateMap(
                                 new MapUpdate(
@@ -149,16 +237,21 @@ final class MapWorkload {
                     .ordinaryKeys()
                     .put(
                             new PutRequest(
-                                    RESET_KEY,
+                                    key,
                                     action,
                                     null,
                                     null,
                                     null,
-                                    null,
-                                    null,
+                                    ReplicaCount.Symbolic.ALL,
+                                    Quorum.Kind.STRICT,
                                     TIMEOUT_NANOS,
                                     null),
-                            _ -> {});
+                            outcome -> {
+                                if (outcome instanceof WriteOutcome.Written written
+                                        && !written.isPartial()) {
+                                    addBits(map.removedBits, seenBits);
+                                }
+                            });
         }
     }
 
@@ -181,55 +274,46 @@ final class MapWorkload {
             return;
         }
         String element = map.present.remove(random.nextInt(map.present.size()));
-        anyNode()
-                .ordinaryKeys()
-                .get(
-                        new GetRequest(
+        read(
+                key,
+                siblings -> {
+                    if (MapView.of(siblings)
+                            .sets()
+                            .getOrDefault("s", new TreeSet<>())
+                            .contains(element)) {
+                        boolean isAddedAgain = random.nextInt(3) == 0;
+                        if (isAddedAgain) {
+                            send(
+                                    key,
+                                    List.of(MapEntry.element("s", element)),
+                                    List.of(),
+                                    null,
+                                    1,
+                                    () -> map.readded.add(element));
+                        }
+                        send(
                                 key,
-                                null,
-                                null,
-                                ReplicaCount.Symbolic.ALL,
-                                Quorum.Kind.STRICT,
-                                TIMEOUT_NANOS),
-                        outcome -> {
-                            if (outcome instanceof ReadOutcome.Read read
-                                    && MapView.of(read.siblings())
-                                            .sets()
-                                            .getOrDefault("s", new TreeSet<>())
-                                            .contains(element)) {
-                                boolean isAddedAgain = random.nextInt(3) == 0;
-                                if (isAddedAgain) {
-                                    send(
-                                            key,
-                                            List.of(MapEntry.element("s", element)),
-                                            List.of(),
-                                            null,
-                                            1,
-                                            () -> map.readded.add(element));
-                                }
-                                send(
-                                        key,
-                                        List.of(),
-                                        List.of(MapEntry.element("s", element)),
-                                        read.siblings().context(),
-                                        1,
-                                        () -> {
-                                            if (!isAddedAgain) {
-                                                map.absent.add(element);
-                                            }
-                                        });
-                            }
-                        });
+                                List.of(),
+                                List.of(MapEntry.element("s", element)),
+                                siblings.context(),
+                                1,
+                                () -> {
+                                    if (!isAddedAgain) {
+                                        map.absent.add(element);
+                                    }
+                                });
+                    }
+                });
     }
 
-    /** One key never expires, one is always renewed in time, and one expires often. */
+    /** Two keys never expire, one is always renewed in time, and one expires often. */
     private static MapUpdate withExpiry(Key key, MapUpdate update, Node node) {
         long nowMillis = node.clusterMillis();
-        return key.equals(KEYS.getFirst()) || nowMillis == Value.NO_TIME
+        return key.equals(KEYS.getFirst()) || key.equals(RESET_KEY) || nowMillis == Value.NO_TIME
                 ? update
                 : update.expiringAt(
                         nowMillis
-                                + (key.equals(RESET_KEY)
+                                + (key.equals(EXPIRING_KEY)
                                         ? 20_000
                                         : Duration.ofDays(36_500).toMillis()));
     }
@@ -276,6 +360,7 @@ final class MapWorkload {
                             }
                             if (!(outcome instanceof WriteOutcome.Written)
                                     || random.nextInt(4) == 0) {
+                                added.forEach(expected.get(key)::recordRetry);
                                 cluster.scheduler()
                                         .after(
                                                 random.nextLong(SECOND_NANOS),
@@ -340,8 +425,7 @@ final class MapWorkload {
                     .forEach(server -> server.node().repair().startRound(_ -> {}));
             cluster.scheduler().time().advanceNanos(3 * SECOND_NANOS);
         }
-        List<String> violations = new ArrayList<>();
-        expected.forEach((key, map) -> check(key, map, violations));
+        expected.forEach(this::check);
         // Ignore the rule that converged replicas need no more repairs. Its checker counts the
         // repairs of this workload's keys, but does not wait for them to converge.
         cluster.violations().toList().stream()
@@ -357,14 +441,16 @@ final class MapWorkload {
                 .toList();
     }
 
-    private void check(Key key, ExpectedMap map, List<String> violations) {
+    private void check(Key key, ExpectedMap map) {
         List<Siblings> replicas = distinctReplicaStates(key);
         if (replicas.size() > 1) {
             violations.add("the replicas of " + key + " differ");
         }
         MapView view = MapView.of(replicas.getFirst());
-        if (key.equals(RESET_KEY)) {
-            map.acknowledgedBits.clear();
+        checkRemoved(key, map, map.removedBits, view);
+        map.acknowledgedBits.replaceAll((field, bits) ->
+                key.equals(EXPIRING_KEY) ? 0 : bits & ~map.removableBits.getOrDefault(field, 0L));
+        if (isReset(key)) {
             map.present.clear();
             map.readded.clear();
         }

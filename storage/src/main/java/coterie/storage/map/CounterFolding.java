@@ -49,8 +49,8 @@ public final class CounterFolding {
     private CounterFolding() {}
 
     /**
-     * Whether the map has too many request ids or totals, or expired entries beside live ones. A
-     * map that has expired as a whole is purged instead.
+     * Whether the map has too many request ids, totals or idle removals, or expired entries beside
+     * live ones. A map that has expired as a whole is purged instead.
      *
      * @param replicaCount the number of the map's replicas in all regions, each of which keeps a
      *     total that cannot be folded
@@ -60,6 +60,9 @@ public final class CounterFolding {
             return !siblings.isAbsent();
         }
         EntryCounts entryCounts = EntryCounts.of(siblings.values());
+        if (hasSurplusRemovals(siblings, entryCounts)) {
+            return true;
+        }
         if (entryCounts.totals() <= MAX_UNFOLDED_TOTALS) {
             return false;
         }
@@ -83,6 +86,14 @@ public final class CounterFolding {
         return false;
     }
 
+    /** A plain value keeps no removal, and a deleted key is purged instead. */
+    private static boolean hasSurplusRemovals(Siblings siblings, EntryCounts counts) {
+        int maxCount = counts.entries() == 0 ? 0 : MAX_UNFOLDED_TOTALS;
+        return counts.removals() > maxCount
+                && !siblings.isAbsent()
+                && CounterRemovals.idle(siblings.values()).size() > maxCount;
+    }
+
     /** Whether {@link #isDue} must be evaluated again, which decodes all counters of a map. */
     public static boolean mayChangeDue(Siblings before, Siblings after, int replicaCount) {
         if (MapExpiry.of(before.values()).hasEndedGeneration()
@@ -91,7 +102,11 @@ public final class CounterFolding {
         }
         if (!(before.values() instanceof PackedEntries earlier
                 && after.values() instanceof PackedEntries later)) {
-            return hasManyEntries(before) || hasManyEntries(after);
+            return mayBeDue(before) || mayBeDue(after);
+        }
+        if (earlier.counts().removals() != later.counts().removals()
+                || (earlier.counts().entries() == 0) != (later.counts().entries() == 0)) {
+            return true;
         }
         int earlierIds = earlier.counts().idEntries();
         int laterIds = later.counts().idEntries();
@@ -111,13 +126,15 @@ public final class CounterFolding {
         return false;
     }
 
-    private static boolean hasManyEntries(Siblings siblings) {
-        return siblings.values().size() > MAX_UNFOLDED_TOTALS && siblings.hasMapEntries();
+    private static boolean mayBeDue(Siblings siblings) {
+        return siblings.hasMapEntries()
+                ? siblings.values().size() > MAX_UNFOLDED_TOTALS
+                : siblings.hasCounters();
     }
 
     /**
      * The totals that this replica will not increase, and whose requests can no longer be retried.
-     * Sealed expiry markers are listed too.
+     * Sealed expiry markers and removals are listed too.
      *
      * @param localActor the replica's actor for the key
      * @param clusterMillis the cluster time, or {@link coterie.storage.version.Value#NO_TIME}
@@ -126,7 +143,8 @@ public final class CounterFolding {
             Siblings siblings, @Nullable Actor localActor, long clusterMillis) {
         List<CounterSubtotalVersion> candidates = new ArrayList<>();
         for (Sibling sibling : siblings.values()) {
-            if (sibling.value().isExpiryMarker() && sibling.value().revision() > 0) {
+            if (sibling.value().isCounterRemoval()
+                    || (sibling.value().isExpiryMarker() && sibling.value().revision() > 0)) {
                 candidates.add(CounterSubtotalVersion.of(sibling));
             }
             if (!sibling.value().isCounterTotal()) {
@@ -163,7 +181,9 @@ public final class CounterFolding {
         Set<CounterSubtotalVersion> wanted = new HashSet<>(candidates);
         Stream<CounterSubtotalVersion> markers =
                 siblings.values().stream()
-                        .filter(sibling -> sibling.value().isExpiryMarker())
+                        .filter(sibling ->
+                                sibling.value().isExpiryMarker()
+                                        || sibling.value().isCounterRemoval())
                         .map(CounterSubtotalVersion::of)
                         .filter(wanted::contains);
         Stream<CounterSubtotalVersion> subtotals =
@@ -202,6 +222,9 @@ public final class CounterFolding {
     /**
      * Sums each counter's confirmed totals into the total with the smallest dot. The dot is reused
      * because a new dot would survive a concurrent delete.
+     *
+     * <p>It also drops the confirmed removals whose share is gone. The share's actor has seen them,
+     * and whatever it wrote before that has arrived.
      */
     public static Siblings fold(Siblings siblings, List<CounterSubtotalVersion> confirmed) {
         Set<CounterSubtotalVersion> wanted = new HashSet<>(confirmed);
@@ -220,6 +243,11 @@ public final class CounterFolding {
                         values.put(folded.dot(), folded);
                     }
                 });
+        for (Sibling removal : CounterRemovals.idle(List.copyOf(values.values()))) {
+            if (wanted.contains(CounterSubtotalVersion.of(removal))) {
+                values.remove(removal.dot());
+            }
+        }
         return Siblings.of(siblings.context(), List.copyOf(values.values()));
     }
 

@@ -78,7 +78,7 @@ public final class IdBlock {
         return sibling.value() instanceof Content content
                         && content.isMapEntry()
                         && EntryLayout.isIdBlock(content.bytes())
-                ? new IdBlock(content.bytes())
+                ? new IdBlock(EntryLayout.withoutOrigin(content.bytes()))
                 : null;
     }
 
@@ -92,6 +92,17 @@ public final class IdBlock {
         out.bytes(Arrays.copyOfRange(bytes.array(), amountsOffset(), bytes.limit()));
         out.varint((amount << 1) ^ (amount >> (Long.SIZE - 1)));
         return new IdBlock(out.toBytes());
+    }
+
+    /** The block of the increments that follow the first ones. */
+    IdBlock withoutFirst(int count) {
+        long[] amounts = new long[size];
+        readAmounts(amounts);
+        IdBlock rest = empty(field);
+        for (int i = count; i < size; i++) {
+            rest = rest.plus(new IdHash(hashHigh(i), hashLow(i)), amounts[i]);
+        }
+        return rest;
     }
 
     public boolean contains(IdHash id) {

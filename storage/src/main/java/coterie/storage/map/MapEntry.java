@@ -28,7 +28,8 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
     public static final int MAX_ELEMENT_BYTES = 1_024;
 
     /**
-     * The ordinals are stored. The number 4 belongs to {@link IdBlock}, and 5 to expiry markers.
+     * The ordinals are stored. The number 4 belongs to {@link IdBlock}, 5 to expiry markers, and 6
+     * to removals.
      */
     public enum Kind {
         COUNTER,
@@ -121,18 +122,17 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
     }
 
     /**
-     * The entry that a sibling holds, or null if it is a tombstone, a plain value, an expiry marker
-     * or an {@link IdBlock}.
+     * The entry that a sibling holds, or null if it is a tombstone, a plain value, an expiry
+     * marker, a removal or an {@link IdBlock}.
      */
     public static @Nullable MapEntry of(Sibling sibling) {
         if (!(sibling.value() instanceof Content content)
-                || !content.isMapEntry()
-                || content.isExpiryMarker()
+                || !content.isFieldEntry()
                 || EntryLayout.isIdBlock(content.bytes())) {
             return null;
         }
         try {
-            Input in = new Input(content.bytes());
+            Input in = new Input(EntryLayout.withoutOrigin(content.bytes()));
             long revision = in.varint();
             Kind kind = Kind.decode(in);
             String field = in.text();

@@ -1,5 +1,6 @@
 package coterie.storage.map;
 
+import coterie.storage.version.EntryLayout;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
@@ -17,19 +18,23 @@ import org.jspecify.annotations.Nullable;
  */
 record Subtotal(Sibling sibling, @Nullable MapEntry entry, @Nullable IdBlock ids) {
 
-    /** The subtotals of each counter, sorted by dot. */
+    /** The subtotals of each counter, sorted by dot, without what removals have seen of them. */
     static Map<String, List<Subtotal>> byField(Siblings siblings) {
         Map<String, List<Subtotal>> byField = new TreeMap<>();
+        Map<CounterRemoval.Share, CounterRemoval> removals = CounterRemovals.byShare(siblings);
         for (Sibling sibling : siblings.values()) {
             if (sibling.value().isCounterTotal()) {
                 Subtotal total = of(sibling);
+                CounterRemoval removal =
+                        removals.isEmpty() || !total.isShare() ? null : removals.get(total.share());
+                total = removal == null ? total : total.without(removal);
                 byField.computeIfAbsent(total.field(), _ -> new ArrayList<>()).add(total);
             }
         }
         return byField;
     }
 
-    private static Subtotal of(Sibling sibling) {
+    static Subtotal of(Sibling sibling) {
         MapEntry entry = MapEntry.of(sibling);
         if (entry == null || !entry.hasRequestId()) {
             return new Subtotal(sibling, entry, IdBlock.of(sibling));
@@ -37,6 +42,32 @@ record Subtotal(Sibling sibling, @Nullable MapEntry entry, @Nullable IdBlock ids
         IdBlock.IdHash id = IdBlock.IdHash.of(entry.text());
         return new Subtotal(
                 sibling, entry, IdBlock.empty(entry.field()).plus(id, entry.total().longValue()));
+    }
+
+    private Subtotal without(CounterRemoval removal) {
+        return entry != null
+                ? new Subtotal(
+                        sibling,
+                        new MapEntry(
+                                entry.kind(),
+                                entry.field(),
+                                "",
+                                entry.total().subtract(removal.seen()),
+                                0),
+                        null)
+                : new Subtotal(
+                        sibling,
+                        null,
+                        Objects.requireNonNull(ids).withoutFirst(removal.seen().intValueExact()));
+    }
+
+    /** Whether it is of a kind that its actor extends. */
+    boolean isShare() {
+        return entry == null || entry.isRunningTotal();
+    }
+
+    CounterRemoval.Share share() {
+        return new CounterRemoval.Share(field(), EntryLayout.originOf(sibling), isBlock());
     }
 
     boolean isBlock() {

@@ -81,6 +81,11 @@ public record Content(String contentType, byte[] stored, boolean isCompressed, l
     }
 
     @Override
+    public boolean isCounterRemoval() {
+        return isMapEntry() && EntryLayout.isCounterRemoval(stored);
+    }
+
+    @Override
     public long revision() {
         long revision = 0;
         for (int i = 0; isMapEntry(); i++) {

@@ -3,15 +3,24 @@ package coterie.storage.version;
 import java.util.List;
 
 /**
- * The number and size of a map's entries, without tombstones and expiry markers.
+ * The number and size of a map's entries, without tombstones, expiry markers and removals.
  *
  * @param totals the entries that belong to counters, with or without request ids
  * @param idEntries the entries that hold request ids
  * @param idBytes the size of those entries
  * @param markers the expiry markers
+ * @param removals the removals of counters
+ * @param removalBytes the size of those
  */
 public record EntryCounts(
-        int entries, long bytes, int totals, int idEntries, long idBytes, int markers) {
+        int entries,
+        long bytes,
+        int totals,
+        int idEntries,
+        long idBytes,
+        int markers,
+        int removals,
+        long removalBytes) {
 
     /** Takes constant time for {@link PackedEntries}. */
     public static EntryCounts of(List<Sibling> siblings) {
@@ -24,10 +33,15 @@ public record EntryCounts(
         int idEntries = 0;
         long idBytes = 0;
         int markers = 0;
+        int removals = 0;
+        long removalBytes = 0;
         for (int i = 0; i < siblings.size(); i++) {
             Value value = siblings.get(i).value();
             if (value.isExpiryMarker()) {
                 markers++;
+            } else if (value.isCounterRemoval()) {
+                removals++;
+                removalBytes += value.sizeBytes();
             } else if (value.isMapEntry()) {
                 entries++;
                 bytes += value.sizeBytes();
@@ -38,7 +52,8 @@ public record EntryCounts(
                 idBytes += value.sizeBytes();
             }
         }
-        return new EntryCounts(entries, bytes, totals, idEntries, idBytes, markers);
+        return new EntryCounts(
+                entries, bytes, totals, idEntries, idBytes, markers, removals, removalBytes);
     }
 
     static EntryCounts sum(EntryChunk[] chunks) {
@@ -48,6 +63,8 @@ public record EntryCounts(
         int idEntries = 0;
         long idBytes = 0;
         int markers = 0;
+        int removals = 0;
+        long removalBytes = 0;
         for (EntryChunk chunk : chunks) {
             entries += chunk.counts.entries;
             bytes += chunk.counts.bytes;
@@ -55,7 +72,10 @@ public record EntryCounts(
             idEntries += chunk.counts.idEntries;
             idBytes += chunk.counts.idBytes;
             markers += chunk.counts.markers;
+            removals += chunk.counts.removals;
+            removalBytes += chunk.counts.removalBytes;
         }
-        return new EntryCounts(entries, bytes, totals, idEntries, idBytes, markers);
+        return new EntryCounts(
+                entries, bytes, totals, idEntries, idBytes, markers, removals, removalBytes);
     }
 }

@@ -1,8 +1,12 @@
 package coterie.storage.version;
 
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
 /**
  * Inspects an encoded map entry without decoding it. An entry begins with a varint revision, a kind
- * byte and a field name. In a counter's entry, the request id follows.
+ * byte and a field name. In a counter's entry, the request id follows. A share that extends an
+ * earlier version has a flag in its kind, and ends with the counter of its origin.
  */
 public final class EntryLayout {
 
@@ -12,6 +16,9 @@ public final class EntryLayout {
     /** The kind of the sibling that holds a map's expiry. Its field name is empty. */
     static final int EXPIRY_MARKER = 5;
 
+    /** The kind of the sibling that records what a removal has seen of a counter's share. */
+    public static final int COUNTER_REMOVAL = 6;
+
     static final int EXPIRY_MARKER_HASH = identityHash(new byte[] {0, EXPIRY_MARKER, 0});
 
     /** Stands in for the {@link #identityHash} of a tombstone. */
@@ -19,6 +26,7 @@ public final class EntryLayout {
 
     private static final int COUNTER = 0;
     private static final int SET = 1;
+    private static final int HAS_ORIGIN = 0x40;
     private static final int FIELD_MASK = 0xFFFF_0000;
     private static final int HASH_MULTIPLIER = 0x9E37_79B1;
 
@@ -35,6 +43,47 @@ public final class EntryLayout {
 
     static boolean isExpiryMarker(byte[] entry) {
         return kind(entry) == EXPIRY_MARKER;
+    }
+
+    static boolean isCounterRemoval(byte[] entry) {
+        return kind(entry) == COUNTER_REMOVAL;
+    }
+
+    /** Whether this map entry names an earlier version of itself. */
+    public static boolean hasOrigin(Value value) {
+        return value instanceof Content content && hasOrigin(content.bytes());
+    }
+
+    private static boolean hasOrigin(byte[] entry) {
+        return (byteAt(entry, varintEnd(entry, 0)) & HAS_ORIGIN) != 0;
+    }
+
+    /** The dot of a map entry's first version, which is its own unless it names another. */
+    public static Dot originOf(Sibling sibling) {
+        byte[] entry = ((Content) sibling.value()).bytes();
+        return hasOrigin(entry)
+                ? new Dot(
+                        sibling.dot().actor(),
+                        ByteBuffer.wrap(entry).getLong(entry.length - Long.BYTES))
+                : sibling.dot();
+    }
+
+    /** Makes a new entry the next version of one by the same actor. */
+    public static Content extending(Sibling previous, Content next) {
+        byte[] entry = Arrays.copyOf(next.bytes(), next.sizeBytes() + Long.BYTES);
+        entry[varintEnd(entry, 0)] |= HAS_ORIGIN;
+        ByteBuffer.wrap(entry).putLong(next.sizeBytes(), originOf(previous).counter());
+        return new Content(Content.MAP_ENTRY_TYPE, entry);
+    }
+
+    /** The entry as it would be without an earlier version. */
+    public static byte[] withoutOrigin(byte[] entry) {
+        if (!hasOrigin(entry)) {
+            return entry;
+        }
+        byte[] plain = Arrays.copyOf(entry, entry.length - Long.BYTES);
+        plain[varintEnd(plain, 0)] = (byte) kind(entry);
+        return plain;
     }
 
     static boolean isCounterTotal(byte[] entry) {
@@ -55,8 +104,8 @@ public final class EntryLayout {
      */
     public static int identityHash(byte[] entry) {
         int kindOffset = varintEnd(entry, 0);
-        return fieldPart(hash(entry, kindOffset + 1, fieldEnd(entry)))
-                | hash(entry, kindOffset, identityEnd(entry)) >>> Short.SIZE;
+        return fieldPart(hash(0, entry, kindOffset + 1, fieldEnd(entry)))
+                | hash(kind(entry), entry, kindOffset + 1, identityEnd(entry)) >>> Short.SIZE;
     }
 
     /** The part of an {@link #identityHash} that all entries of a field share. */
@@ -64,8 +113,8 @@ public final class EntryLayout {
         return identityHash & FIELD_MASK;
     }
 
-    private static int hash(byte[] bytes, int from, int to) {
-        int hash = 0;
+    private static int hash(int seed, byte[] bytes, int from, int to) {
+        int hash = seed * HASH_MULTIPLIER;
         for (int i = from; i < to; i++) {
             hash = (hash + bytes[i]) * HASH_MULTIPLIER;
         }
@@ -73,7 +122,7 @@ public final class EntryLayout {
     }
 
     private static int kind(byte[] entry) {
-        return byteAt(entry, varintEnd(entry, 0));
+        return byteAt(entry, varintEnd(entry, 0)) & ~HAS_ORIGIN;
     }
 
     private static int fieldEnd(byte[] entry) {

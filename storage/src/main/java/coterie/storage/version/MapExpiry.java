@@ -110,7 +110,15 @@ public final class MapExpiry {
 
     /** Whether the sibling is an entry or a marker of an ended generation. */
     public boolean hasExpired(Sibling sibling) {
-        if (ended.isEmpty() || !sibling.value().isMapEntry()) {
+        return !ended.isEmpty()
+                && sibling.value().isMapEntry()
+                && !sibling.value().isCounterRemoval()
+                && precedesEnd(sibling);
+    }
+
+    /** Whether the sibling was written in an ended generation. */
+    public boolean precedesEnd(Sibling sibling) {
+        if (ended.isEmpty()) {
             return false;
         }
         if (sibling.writtenAtMillis() < ended.getFirst().endMillis()) {
@@ -124,13 +132,14 @@ public final class MapExpiry {
         return false;
     }
 
-    /** Whether there are only tombstones, markers and expired entries. */
+    /** Whether there are only tombstones, markers, removals and expired entries. */
     public boolean leavesNothingOf(List<Sibling> siblings) {
         // An actor's latest entries come last.
         for (int i = siblings.size() - 1; i >= 0; i--) {
             Sibling sibling = siblings.get(i);
             if (!sibling.isTombstone()
                     && !sibling.value().isExpiryMarker()
+                    && !sibling.value().isCounterRemoval()
                     && !hasExpired(sibling)) {
                 return false;
             }
@@ -201,6 +210,21 @@ public final class MapExpiry {
             }
         }
         return earliestMillis;
+    }
+
+    /** Raises the revision of a counter's removal to 1 if it has waited for an ended generation. */
+    Sibling applyIfEnded(Sibling sibling) {
+        if (!(sibling.value() instanceof Content content
+                && content.isCounterRemoval()
+                && precedesEnd(sibling))) {
+            return sibling;
+        }
+        byte[] bytes = content.bytes().clone();
+        bytes[0] = 1;
+        return new Sibling(
+                sibling.dot(),
+                sibling.writtenAtMillis(),
+                new Content(Content.MAP_ENTRY_TYPE, bytes));
     }
 
     /** Seals the sibling if it is a marker whose expiry has passed. */

@@ -70,7 +70,7 @@ public final class Siblings {
 
     private static long sizeOf(List<Sibling> values) {
         if (values instanceof PackedEntries packed) {
-            return packed.counts().bytes();
+            return packed.counts().bytes() + packed.counts().removalBytes();
         }
         long sum = 0;
         for (int i = 0; i < values.size(); i++) {
@@ -225,9 +225,9 @@ public final class Siblings {
     }
 
     /**
-     * Excludes expiring values and counter totals, because expiry and counter folding change them
-     * without changing the context. Also excludes touched values, because a touch's dot may have
-     * been pruned.
+     * Excludes expiring values, counter totals and their removals, because expiry and counter
+     * folding change them without changing the context. Also excludes touched values, because a
+     * touch's dot may have been pruned.
      */
     private List<Sibling> stableValues(Siblings other) {
         List<Dot> touched =
@@ -240,6 +240,7 @@ public final class Siblings {
                 .filter(sibling ->
                         !sibling.value().isExpiredAt(Value.MAX_EXPIRY_MILLIS)
                                 && !sibling.value().isCounterTotal()
+                                && !sibling.value().isCounterRemoval()
                                 && !sibling.value().isExpiryMarker())
                 .toList();
     }
@@ -298,7 +299,8 @@ public final class Siblings {
         for (int i = 0; i < values.size(); i++) {
             Sibling sibling = values.get(i);
             // The values are sorted by dot, so >= lets the greater dot win a tie.
-            if (last == null || sibling.writtenAtMillis() >= last.writtenAtMillis()) {
+            if (!sibling.value().isCounterRemoval()
+                    && (last == null || sibling.writtenAtMillis() >= last.writtenAtMillis())) {
                 last = sibling;
             }
         }
@@ -323,7 +325,21 @@ public final class Siblings {
             return packed.counts().entries() > 0;
         }
         for (int i = 0; i < values.size(); i++) {
-            if (values.get(i).value().isMapEntry() && !values.get(i).value().isExpiryMarker()) {
+            if (values.get(i).value().isFieldEntry()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether there are totals of counters, or removals of them. */
+    public boolean hasCounters() {
+        if (values instanceof PackedEntries packed) {
+            return packed.counts().totals() + packed.counts().removals() > 0;
+        }
+        for (int i = 0; i < values.size(); i++) {
+            if (values.get(i).value().isCounterTotal()
+                    || values.get(i).value().isCounterRemoval()) {
                 return true;
             }
         }
@@ -353,11 +369,11 @@ public final class Siblings {
     }
 
     /**
-     * Hides the map entries that have expired by this time, and the markers of an empty map. The
-     * result must never be stored or merged; see {@link MapExpiry}.
+     * Hides the map entries that have expired by this time, and the markers and removals of an
+     * empty map. The result must never be stored or merged; see {@link MapExpiry}.
      */
     public Siblings withoutExpiredEntries(long nowMillis) {
-        if (!MapExpiry.hasMarkers(values)) {
+        if (!MapExpiry.hasMarkers(values) && !hasCounters()) {
             return this;
         }
         Siblings live = withoutEndedGenerations(MapExpiry.of(values).at(nowMillis));
@@ -366,7 +382,7 @@ public final class Siblings {
                 : new Siblings(
                         context,
                         live.values.stream()
-                                .filter(sibling -> !sibling.value().isExpiryMarker())
+                                .filter(sibling -> !sibling.value().isMapEntry())
                                 .toList());
     }
 
@@ -383,7 +399,10 @@ public final class Siblings {
         return expiry.hasEndedGeneration()
                 ? new Siblings(
                         context,
-                        values.stream().filter(sibling -> !expiry.hasExpired(sibling)).toList())
+                        values.stream()
+                                .filter(sibling -> !expiry.hasExpired(sibling))
+                                .map(expiry::applyIfEnded)
+                                .toList())
                 : this;
     }
 

@@ -47,6 +47,7 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
                     && !sibling.isTouched()
                     && !sibling.value().isCounterTotal()
                     && !sibling.value().isExpiryMarker()
+                    && !sibling.value().isCounterRemoval()
                     && isKnown.test(sibling)) {
                 omittedBytes += sibling.value().sizeBytes();
                 omitted.set(i);

@@ -54,6 +54,16 @@ public sealed interface Value permits Content, Tombstone {
         return false;
     }
 
+    /** Whether this map entry records what was removed from a counter, and holds no field. */
+    default boolean isCounterRemoval() {
+        return false;
+    }
+
+    /** Whether this map entry is part of a field. */
+    default boolean isFieldEntry() {
+        return isMapEntry() && !isExpiryMarker() && !isCounterRemoval();
+    }
+
     /** How often other counter totals have been folded into this value. */
     default long revision() {
         return 0;

@@ -1,0 +1,187 @@
+package coterie.storage.map;
+
+import coterie.storage.map.CounterRemoval.Share;
+import coterie.storage.version.Actor;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Dot;
+import coterie.storage.version.EntryCounts;
+import coterie.storage.version.EntryLayout;
+import coterie.storage.version.MapExpiry;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+
+/**
+ * The rules for {@link CounterRemoval}s, which make a counter the sum of the increments that no
+ * removal has seen. They are ordinary siblings, so merging needs no rule for them.
+ */
+public final class CounterRemovals {
+
+    /**
+     * Only folding and purging free removals, and both wait for a member that is down. Beyond this
+     * many {@linkplain #idle idle} ones, the oldest give way.
+     */
+    public static final int MAX_IDLE = MapUpdate.MAX_ENTRIES;
+
+    /** Successive shares, of which the actor extends only the latest. */
+    private record Series(String field, Actor actor, boolean isBlock) {
+
+        static Series of(CounterRemoval removal) {
+            Share share = removal.share();
+            return new Series(share.field(), share.origin().actor(), share.isBlock());
+        }
+    }
+
+    private CounterRemovals() {}
+
+    /**
+     * Whether a subtotal may include an increment that this context has seen. A context has no
+     * totals, so a removal takes such a subtotal whole. A folded total has lost the dots of its
+     * parts.
+     */
+    public static boolean mayIncludeSeen(Sibling sibling, CausalContext seen) {
+        return sibling.value().isCounterTotal()
+                && (seen.covers(EntryLayout.originOf(sibling))
+                        || (sibling.value().revision() > 0 && !seen.isEmpty()));
+    }
+
+    /**
+     * The write that issues removals.
+     *
+     * @param nextCounter issues the actor's dots
+     */
+    public record Writer(Actor actor, LongSupplier nextCounter, long writtenAtMillis) {}
+
+    /**
+     * Completes a write that has superseded siblings by their dots. It restores the earlier
+     * removals, whose shares may still arrive, and records the shares that the write has removed.
+     *
+     * @param removed the subtotals that the write has removed rather than extended, or none if the
+     *     cluster cannot read removals yet
+     */
+    public static Siblings record(
+            Siblings before, Siblings after, List<Sibling> removed, Writer writer) {
+        List<Sibling> values = new ArrayList<>(after.values());
+        values.removeIf(sibling -> sibling.value().isCounterRemoval());
+        values.addAll(allIn(before));
+        return add(after.context(), values, latestOf(removed), false, writer);
+    }
+
+    /**
+     * Completes an update that has shortened the map's expiry. A replica that misses it may extend
+     * its share after the new expiry, and so carry the whole share into the next generation. These
+     * removals apply once the current generation has ended.
+     */
+    public static Siblings recordForExpiry(Siblings siblings, MapExpiry expiry, Writer writer) {
+        List<Sibling> values = new ArrayList<>(siblings.values());
+        Map<Series, CounterRemoval> latest =
+                latestOf(values.stream().filter(sibling -> !expiry.hasExpired(sibling)).toList());
+        Set<Dot> outdated = new HashSet<>();
+        for (Sibling sibling : allIn(siblings)) {
+            CounterRemoval earlier = CounterRemoval.decode(sibling);
+            CounterRemoval next = latest.get(Series.of(earlier));
+            if (earlier.equals(next)) {
+                latest.remove(Series.of(earlier));
+            } else if (next != null
+                    && CounterRemoval.awaitsExpiry(sibling)
+                    && !expiry.precedesEnd(sibling)) {
+                outdated.add(sibling.dot());
+            }
+        }
+        values.removeIf(sibling -> outdated.contains(sibling.dot()));
+        return add(siblings.context(), values, latest, true, writer);
+    }
+
+    private static Map<Series, CounterRemoval> latestOf(List<Sibling> siblings) {
+        Map<Series, CounterRemoval> latest = new LinkedHashMap<>();
+        for (Sibling sibling : siblings) {
+            Subtotal total = sibling.value().isCounterTotal() ? Subtotal.of(sibling) : null;
+            if (total != null && total.isShare()) {
+                CounterRemoval removal = CounterRemoval.of(total);
+                latest.merge(Series.of(removal), removal, CounterRemovals::later);
+            }
+        }
+        return latest;
+    }
+
+    /** Also drops the idle removals that the new ones make obsolete, or that exceed the limit. */
+    private static Siblings add(
+            CausalContext context,
+            List<Sibling> values,
+            Map<Series, CounterRemoval> added,
+            boolean awaitExpiry,
+            Writer writer) {
+        Set<Dot> dropped = new HashSet<>();
+        List<Sibling> idle = new ArrayList<>();
+        for (Sibling sibling : idle(values)) {
+            CounterRemoval earlier = CounterRemoval.decode(sibling);
+            CounterRemoval next = added.get(Series.of(earlier));
+            if (next != null && next.seenCounter() >= earlier.seenCounter()) {
+                dropped.add(sibling.dot());
+            } else {
+                idle.add(sibling);
+            }
+        }
+        // The writer will not extend a share that it knows to be removed.
+        added.keySet().removeIf(series -> series.actor().equals(writer.actor));
+        idle.stream()
+                .sorted(Comparator.comparingLong(Sibling::writtenAtMillis))
+                .limit(Math.max(0, idle.size() + added.size() - MAX_IDLE))
+                .forEach(sibling -> dropped.add(sibling.dot()));
+        values.removeIf(sibling -> dropped.contains(sibling.dot()));
+        Dot dot = null;
+        for (CounterRemoval removal : added.values()) {
+            dot = new Dot(writer.actor, writer.nextCounter.getAsLong());
+            values.add(new Sibling(dot, writer.writtenAtMillis, removal.toContent(awaitExpiry)));
+        }
+        return Siblings.of(dot == null ? context : context.withAllUpTo(dot), values);
+    }
+
+    private static CounterRemoval later(CounterRemoval first, CounterRemoval second) {
+        return first.seenCounter() >= second.seenCounter() ? first : second;
+    }
+
+    private static List<Sibling> allIn(Siblings siblings) {
+        return EntryCounts.of(siblings.values()).removals() == 0
+                ? List.of()
+                : siblings.values().stream()
+                        .filter(sibling -> sibling.value().isCounterRemoval())
+                        .toList();
+    }
+
+    /** Of the removals that apply, the one that has seen the most of each share. */
+    static Map<Share, CounterRemoval> byShare(Siblings siblings) {
+        Map<Share, CounterRemoval> byShare = new HashMap<>();
+        for (Sibling sibling : allIn(siblings)) {
+            if (!CounterRemoval.awaitsExpiry(sibling)) {
+                CounterRemoval removal = CounterRemoval.decode(sibling);
+                byShare.merge(removal.share(), removal, CounterRemovals::later);
+            }
+        }
+        return byShare;
+    }
+
+    /** The removals whose share is not among these siblings. */
+    static List<Sibling> idle(List<Sibling> siblings) {
+        List<Sibling> removals = new ArrayList<>();
+        Set<Dot> origins = new HashSet<>();
+        for (Sibling sibling : siblings) {
+            if (sibling.value().isCounterRemoval()) {
+                removals.add(sibling);
+            } else if (sibling.value().isCounterTotal() && sibling.value().revision() == 0) {
+                origins.add(EntryLayout.originOf(sibling));
+            }
+        }
+        removals.removeIf(
+                removal -> origins.contains(CounterRemoval.decode(removal).share().origin()));
+        return removals;
+    }
+}
