@@ -50,10 +50,13 @@ final class ExpiryWorkload {
     /** The number of 5 s repair rounds after which tombstones have been purged. */
     private static final int PURGE_ROUNDS = 12;
 
+    private static final int MAX_FINAL_ROUNDS = 40;
+
     private static final List<Key> TRANSACTION_KEYS = List.of(key("left"), key("right"));
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
+    private final StrongLossOperator operator;
     private final List<String> violations = new ArrayList<>();
 
     /** The true time at which each value should expire, by the value's name. */
@@ -75,6 +78,8 @@ final class ExpiryWorkload {
     ExpiryWorkload(SimulatedCluster cluster) {
         this.cluster = cluster;
         this.random = new SplittableRandom(cluster.scenario().seed());
+        // Losses are accepted only after healing. The final checks hold for lost keys too.
+        this.operator = new StrongLossOperator(cluster, () -> {});
         var _ = new ExpiryInterceptor(cluster, ExpiryFault.NONE);
     }
 
@@ -101,8 +106,8 @@ final class ExpiryWorkload {
     }
 
     /**
-     * A second rollback would then lose strong keys, and this workload accepts no loss. During a
-     * ring change, a node does not fetch the partitions that it is giving up.
+     * A second rollback would then block strong keys until the clients have stopped. During a ring
+     * change, a node does not fetch the partitions that it is giving up.
      */
     private boolean isRefetching() {
         if (lastRestored == null || lastRestored.isRetired()) {
@@ -416,37 +421,41 @@ final class ExpiryWorkload {
         return checkCount;
     }
 
-    /** Restarts all nodes with correct clocks, and waits until every value has been freed. */
+    /**
+     * Restarts all nodes with correct clocks, accepts lasting losses, and waits until every value
+     * has been freed.
+     */
     List<String> finish() {
         for (Machine machine : cluster.machines()) {
             machine.crash();
             machine.setClockSkewMillis(0);
             machine.start();
         }
-        for (int round = 0;
-                round < 40 && (round < PURGE_ROUNDS || expiryIndexRows() > 0);
-                round++) {
-            cluster.scheduler().time().advanceNanos(5 * SECOND_NANOS);
+        for (int round = 0; round < MAX_FINAL_ROUNDS && !isFinished(round); round++) {
+            for (int tick = 0; tick < 5; tick++) {
+                cluster.scheduler().time().advanceNanos(StrongLossOperator.TICK_NANOS);
+                operator.tick();
+            }
             cluster.servingProcesses()
                     .forEach(server -> server.node().repair().startRound(_ -> {}));
         }
+        require(operator.isSettled(), "the cluster does not settle: " + operator.status());
+        violations.addAll(operator.violations());
         Node node = cluster.servingProcesses().getFirst().node();
         writeOnceKeys.keySet().forEach(key -> readWriteOnceKey(node, key));
         IntStream.range(0, 3).forEach(index -> read(node, key("hot" + index), _ -> {}));
         cluster.scheduler().time().advanceNanos(TIMEOUT_NANOS);
-        boolean hasLoss =
-                cluster.servingProcesses().stream()
-                        .anyMatch(server ->
-                                server.node().strongKeys().strongStatus().lostPartitions() > 0);
-        require(
-                expiryIndexRows() == 0 || hasLoss,
-                expiryIndexRows() + " rows stay in the expiry index");
+        require(expiryIndexRows() == 0, expiryIndexRows() + " rows stay in the expiry index");
         // Ignore the rule that converged replicas need no more repairs. Its checker counts the
         // repairs of this workload's keys, but does not wait for them to converge.
         cluster.violations().toList().stream()
                 .filter(violation -> violation.rule() != Rule.REPAIR_COMES_TO_REST)
                 .forEach(violation -> violations.add(violation.toString()));
         return violations;
+    }
+
+    private boolean isFinished(int rounds) {
+        return rounds >= PURGE_ROUNDS && expiryIndexRows() == 0 && operator.isSettled();
     }
 
     private int expiryIndexRows() {

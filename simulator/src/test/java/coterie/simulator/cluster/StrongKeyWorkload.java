@@ -1,10 +1,7 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.StrongStatus;
-import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.TransactionWorkload;
 import coterie.ring.Key;
-import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.ShardTable;
 import coterie.storage.codec.KeyCodec;
@@ -25,22 +22,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class StrongKeyWorkload {
 
-    private static final long TICK_NANOS = 1_000 * Scenario.MILLIS;
-
-    /**
-     * The operator accepts a data loss after it has been reported for this many consecutive ticks.
-     */
-    private static final int ACCEPT_LOSS_AFTER_TICKS = 30;
-
+    private static final long TICK_NANOS = StrongLossOperator.TICK_NANOS;
     private static final int MAX_FINAL_TICKS = 200;
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
     private final StrongClients clients;
     private final TransactionClients transactions;
-    private final Set<NodeId> nodesWithDataLoss = new TreeSet<>();
+    private final StrongLossOperator operator;
     private @Nullable List<String> violationsBeforeLoss;
-    private int ticksWithLoss;
 
     StrongKeyWorkload(SimulatedCluster cluster) {
         this(cluster, StrongClients::key);
@@ -51,6 +41,7 @@ final class StrongKeyWorkload {
         this.random = new SplittableRandom(cluster.scenario().seed());
         this.clients = new StrongClients(cluster, random.split(), keyFactory);
         this.transactions = new TransactionClients(cluster, random.split());
+        this.operator = new StrongLossOperator(cluster, () -> violationsBeforeLoss = violations());
     }
 
     void start() {
@@ -84,7 +75,7 @@ final class StrongKeyWorkload {
     private void tick() {
         cluster.scheduler().after(TICK_NANOS, "the strong key workload", this::tick);
         if (cluster.isHealing()) {
-            acceptPersistentLoss();
+            operator.tick();
         } else if (cluster.scenario().seed() % 3 == 0 && random.nextInt(4) == 0) {
             corruptRegister();
         } else if (!cluster.servingProcesses().isEmpty() && random.nextInt(3) == 0) {
@@ -109,47 +100,13 @@ final class StrongKeyWorkload {
                         : KeyCodec.recordKey(partition, key);
         if (machine.disks().disk(machine.disks().shardOf(key)).corrupt(ShardTable.REGISTERS, row)) {
             cluster.scheduler().trace("corrupt", machine.id() + " " + key + " " + row.length);
-            nodesWithDataLoss.add(machine.id());
+            operator.onRegisterCorrupted(machine.id());
             cluster.recordCorruption(key);
         }
     }
 
-    private void acceptPersistentLoss() {
-        StrongStatus status = status();
-        // RepairPhaseNemesis partitions the network after healing, and no key can be repaired
-        // across a partition.
-        boolean isLossReported =
-                status.lostPartitions() + status.unrepairedKeys() > 0
-                        && !cluster.network().isPartitioned();
-        ticksWithLoss = isLossReported ? ticksWithLoss + 1 : 0;
-        if (ticksWithLoss >= ACCEPT_LOSS_AFTER_TICKS) {
-            ticksWithLoss = 0;
-            violationsBeforeLoss =
-                    violationsBeforeLoss == null ? violations() : violationsBeforeLoss;
-            cluster.servingProcesses()
-                    .getFirst()
-                    .node()
-                    .propose(
-                            new Command.AcceptLoss(cluster.topology().epoch()),
-                            5 * TICK_NANOS,
-                            _ -> {});
-        }
-    }
-
-    private StrongStatus status() {
-        return cluster.servingProcesses().stream()
-                .map(server -> server.node().strongKeys().strongStatus())
-                .reduce(StrongStatus.NONE, StrongStatus::plus);
-    }
-
-    private boolean isSettled() {
-        return !cluster.servingProcesses().isEmpty()
-                && !cluster.hasPendingRingChanges()
-                && status().equals(StrongStatus.NONE);
-    }
-
     boolean hasAcceptedLoss() {
-        return violationsBeforeLoss != null;
+        return operator.hasAcceptedLoss();
     }
 
     long responseCount() {
@@ -160,31 +117,23 @@ final class StrongKeyWorkload {
     List<String> finish() {
         Set<Key> unread = new TreeSet<>(clients.keys());
         unread.addAll(TransactionWorkload.KEYS);
-        for (int tick = 0; tick < MAX_FINAL_TICKS && !(unread.isEmpty() && isSettled()); tick++) {
-            if (isSettled()) {
+        for (int tick = 0; tick < MAX_FINAL_TICKS && !(unread.isEmpty() && operator.isSettled()); tick++) {
+            if (operator.isSettled()) {
                 read(unread);
             }
             cluster.scheduler().time().advanceNanos(TICK_NANOS);
         }
         List<String> problems = new ArrayList<>();
         cluster.violations().toList().forEach(violation -> problems.add(violation.toString()));
-        if (!unread.isEmpty() || !isSettled()) {
+        if (!unread.isEmpty() || !operator.isSettled()) {
             problems.add(
                     unread
                             + " stay unreadable at epoch "
                             + cluster.topology().epoch()
                             + ", with "
-                            + status());
+                            + operator.status());
         }
-        cluster.nodesIncludingRetired().stream()
-                .filter(node -> cluster.machine(node).hasLostDataSince(0))
-                .forEach(nodesWithDataLoss::add);
-        if (hasAcceptedLoss()
-                && nodesWithDataLoss.size() < 2
-                && cluster.minPartitionOwnerCount() > 2) {
-            problems.add(
-                    "a loss had to be accepted, though only " + nodesWithDataLoss + " lost data");
-        }
+        problems.addAll(operator.violations());
         problems.addAll(violationsBeforeLoss == null ? violations() : violationsBeforeLoss);
         return problems;
     }
