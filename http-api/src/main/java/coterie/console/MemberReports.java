@@ -13,6 +13,8 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ReportService;
 import coterie.replication.api.ReportService.Report;
 import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.ring.Epoch;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import java.time.Duration;
@@ -53,6 +55,7 @@ public final class MemberReports {
     private final Map<String, AsyncLoadingCache<String, CachedReport>> localReports =
             new ConcurrentHashMap<>();
     private Map<String, BucketProperties> reportedBuckets = Map.of();
+    private @Nullable Epoch reportedEpoch;
 
     /** A kind of report. Its name is part of the protocol between nodes. */
     public record Topic<T>(
@@ -155,17 +158,23 @@ public final class MemberReports {
         }
     }
 
-    /** A report from before a change of n would say that the cluster is already safe again. */
-    private synchronized void invalidateIfBucketsChanged() {
-        Map<String, BucketProperties> buckets = cluster.metadata().buckets();
-        if (!buckets.equals(reportedBuckets)) {
+    /**
+     * A report from before a change of n or of the ring would say that the cluster is already safe
+     * again.
+     */
+    private synchronized void invalidateIfPlacementChanged() {
+        ClusterMetadata metadata = cluster.metadata();
+        Map<String, BucketProperties> buckets = metadata.buckets();
+        Epoch epoch = metadata.membership().epoch();
+        if (!buckets.equals(reportedBuckets) || !epoch.equals(reportedEpoch)) {
             localReports.values().forEach(cache -> cache.asMap().clear());
         }
         reportedBuckets = buckets;
+        reportedEpoch = epoch;
     }
 
     private void serveReport(String topic, Consumer<Report> listener) {
-        invalidateIfBucketsChanged();
+        invalidateIfPlacementChanged();
         AsyncLoadingCache<String, CachedReport> cache = localReports.get(topic);
         if (cache == null) {
             listener.accept(Report.unavailable(ReplicaState.FAILED));

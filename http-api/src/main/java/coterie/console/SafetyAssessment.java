@@ -12,6 +12,7 @@ import coterie.replication.safety.ClusterSafety;
 import coterie.replication.safety.Finding;
 import coterie.replication.safety.Verdict;
 import coterie.ring.Member;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import java.time.Instant;
@@ -83,12 +84,11 @@ public record SafetyAssessment(
     /**
      * Assesses the cluster from the members' reports.
      *
-     * @param ring the ring that serves reads
      * @param replicaCounts every N in use
      * @param healthOf what the members have announced, in case their reports are late
      */
     public static SafetyAssessment of(
-            Ring ring,
+            Membership membership,
             SortedSet<Integer> replicaCounts,
             SortedMap<NodeId, MemberResponse<SafetyReport>> responses,
             Function<NodeId, Health> healthOf) {
@@ -103,7 +103,8 @@ public record SafetyAssessment(
                 reports.put(member, report);
             }
         });
-        ClusterSafety safety = new ClusterSafety(ring, replicaCounts, members);
+        Ring ring = membership.topology().readRing();
+        ClusterSafety safety = new ClusterSafety(membership, replicaCounts, members);
         Map<String, RegionStatus> regions = new TreeMap<>();
         reports.values().stream()
                 .flatMap(report -> report.regions().stream())

@@ -56,6 +56,11 @@ final class SafetyTexts {
                     text(
                             "%s is unreachable. Restart it, or replace it. It stores a replica of %s.",
                             member.value(), pluralize(partitions, "partition"));
+            case Finding.Rebuilding(NodeId member, long partitions) ->
+                    text(
+                            "%s is being removed as dead, and its replicas of %s are not rebuilt yet."
+                                    + " Keep all other members running until the change ends.",
+                            member.value(), pluralize(partitions, "partition"));
             case Finding.Unreported(NodeId member) ->
                     text(
                             "%s does not report its state. If it runs an older version, upgrade it.",

@@ -3,6 +3,9 @@ package coterie.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
+import coterie.replication.membership.metadata.Command;
+import coterie.ring.NodeId;
+import coterie.ring.RingChange;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -10,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class MemberReportsTest {
 
     @Test
-    void aReportIsSharedOnlyUntilBucketPropertiesChange() {
+    void aReportIsSharedOnlyUntilBucketPropertiesOrTheRingChange() {
         try (ApiServer api = new ApiServer(3)) {
             MemberReports reports =
                     new MemberReports(new ApiServer.LoopbackReportService(), api.store);
@@ -29,6 +32,10 @@ class MemberReportsTest {
             reports.gather(SafetyReport.TOPIC, _ -> {});
 
             assertThat(produced).hasValue(2);
+
+            api.store.propose(new Command.Begin(new RingChange.Remove(new NodeId("n2"), true), null), 1, _ -> {});
+            reports.gather(SafetyReport.TOPIC, _ -> {});
+            assertThat(produced).hasValue(3);
         }
     }
 }

@@ -18,6 +18,7 @@ import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.safety.Verdict;
 import coterie.ring.Member;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import java.util.List;
@@ -27,6 +28,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class SafetyAssessmentTest {
@@ -92,6 +94,10 @@ class SafetyAssessmentTest {
                 IntStream.rangeClosed(1, members)
                         .mapToObj(i -> Member.of(new NodeId("n" + i)))
                         .toList();
+        return assess(ringMembers, replicaCounts);
+    }
+
+    private SafetyAssessment assess(List<Member> ringMembers, Integer... replicaCounts) {
         ringMembers.forEach(member ->
                 responses.putIfAbsent(
                         member.id(),
@@ -99,7 +105,7 @@ class SafetyAssessmentTest {
                                 ReplicaState.OK,
                                 report(false, List.of(), Map.of(), StrongStatus.NONE))));
         return SafetyAssessment.of(
-                Ring.initial(ringMembers, 8),
+                Membership.initial(Ring.initial(ringMembers, 8)),
                 new TreeSet<>(List.of(replicaCounts)),
                 responses,
                 _ -> announcedHealth);
@@ -176,8 +182,9 @@ class SafetyAssessmentTest {
     @Test
     void unreachableStandbyLeavesClusterSafe() {
         setFailure("n9", ReplicaState.UNREACHABLE);
+        List<Member> members = Stream.of("n1", "n2", "n3", "n9").map(id -> Member.of(new NodeId(id)).withWeight(id.equals("n9") ? 0 : 1)).toList();
 
-        assertVerdict(assess(3, 3), Verdict.SAFE, "n9 is unreachable");
+        assertVerdict(assess(members, 3), Verdict.SAFE, "n9 is unreachable");
     }
 
     @Test
@@ -237,7 +244,7 @@ class SafetyAssessmentTest {
 
         SafetyAssessment safety =
                 SafetyAssessment.of(
-                        Ring.initial(List.of(Member.of(self)), 4),
+                        Membership.initial(Ring.initial(List.of(Member.of(self)), 4)),
                         new TreeSet<>(Set.of(1)),
                         new TreeMap<>(
                                 Map.of(
@@ -319,7 +326,7 @@ class SafetyAssessmentTest {
                         responses.putIfAbsent(
                                 member.id(), new MemberResponse<>(ReplicaState.OK, healthy)));
         return SafetyAssessment.of(
-                twoRegions(), new TreeSet<>(List.of(3)), responses, _ -> announcedHealth);
+                Membership.initial(twoRegions()), new TreeSet<>(List.of(3)), responses, _ -> announcedHealth);
     }
 
     @Test

@@ -20,6 +20,7 @@ import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.Member;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import java.io.IOException;
@@ -214,7 +215,7 @@ class LargeClusterStatusTest {
                             : new MemberResponse<>(ReplicaState.OK, survivorReport()));
         }
         return SafetyAssessment.of(
-                Ring.initial(members, 256),
+Membership.initial(Ring.initial(members, 256)),
                 new TreeSet<>(Set.of(3)),
                 responses,
                 _ -> Health.HEALTHY);

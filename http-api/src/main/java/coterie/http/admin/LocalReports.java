@@ -103,7 +103,7 @@ public record LocalReports(
         Json.createSerializers(NodeDocument.class, ClusterDocument.class);
         return Json.bytes(
                 SafetyAssessment.of(
-                        cluster.ring(),
+                        cluster.metadata().membership(),
                         new TreeSet<>(Set.of(1)),
                         new TreeMap<>(
                                 Map.of(

@@ -13,6 +13,7 @@ import coterie.http.document.BucketsDocument.Bucket;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
 import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
 import coterie.replication.safety.ClusterSafety;
@@ -72,12 +73,14 @@ public record ReportRoutes(ClusterView cluster, MemberReports reports, WorkerExe
         gatherAndRespond(
                 exchange,
                 SafetyReport.TOPIC,
-                responses ->
-                        SafetyAssessment.of(
-                                cluster.ring(),
-                                ClusterSafety.replicaCountsInUse(cluster.metadata()),
-                                responses,
-                                cluster::healthOf));
+                responses -> {
+                    ClusterMetadata metadata = cluster.metadata();
+                    return SafetyAssessment.of(
+                            metadata.membership(),
+                            ClusterSafety.replicaCountsInUse(metadata),
+                            responses,
+                            cluster::healthOf);
+                });
     }
 
     public void load(HttpExchange exchange) {

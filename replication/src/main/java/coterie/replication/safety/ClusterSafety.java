@@ -7,9 +7,12 @@ import coterie.replication.api.Lag;
 import coterie.replication.api.LagReport;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.ring.Member;
+import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.ring.PendingRingChange;
 import coterie.ring.Ring;
+import coterie.ring.Topology;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,15 +21,24 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Assesses the cluster from its members' reports. The verdict is that of the worst finding. */
 public final class ClusterSafety {
 
+    private static final Response NO_RESPONSE =
+            new Response(ReplicaState.UNREACHABLE, null, Health.HEALTHY);
+
+    private final Membership membership;
+
+    /** The ring that serves reads. */
     private final Ring ring;
+
+    /** The members that are being removed or replaced as dead. Their replicas do not count. */
+    private final List<NodeId> removed;
+
     private final SortedSet<Integer> replicaCounts;
-    private final SortedMap<NodeId, Response> responses;
+    private final SortedMap<NodeId, Response> responses = new TreeMap<>();
     private final SortedMap<NodeId, MemberSafety> reports = new TreeMap<>();
     private final List<Partition> partitions;
     private final List<Finding> findings = new ArrayList<>();
@@ -55,15 +67,20 @@ public final class ClusterSafety {
     }
 
     /**
-     * @param ring the ring that serves reads
      * @param replicaCounts every N in use
+     * @param responses a member without one counts as unreachable
      */
     public ClusterSafety(
-            Ring ring, SortedSet<Integer> replicaCounts, SortedMap<NodeId, Response> responses) {
-        this.ring = ring;
+            Membership membership, SortedSet<Integer> replicaCounts, SortedMap<NodeId, Response> responses) {
+        this.membership = membership;
+        this.ring = membership.topology().readRing();
+        PendingRingChange change = membership.pendingChange();
+        this.removed = change == null ? List.of() : change.deadMembers();
         this.replicaCounts = replicaCounts;
-        this.responses = responses;
-        responses.forEach((member, response) -> {
+        membership.states().keySet().stream()
+                .filter(member -> !removed.contains(member))
+                .forEach(member -> this.responses.put(member, responses.getOrDefault(member, NO_RESPONSE)));
+        this.responses.forEach((member, response) -> {
             if (response.report != null) {
                 reports.put(member, response.report);
             }
@@ -74,8 +91,9 @@ public final class ClusterSafety {
         }
         replicaCounts.forEach(this::checkReplicaCount);
         checkRaisedBuckets();
+        removed.forEach(member -> findings.add(new Finding.Rebuilding(member, countStored(member))));
         // Missing and sick members come first, because they are why other members hold hints.
-        responses.entrySet().stream()
+        this.responses.entrySet().stream()
                 .filter(member -> !isInUnreachableRegion(member.getKey()))
                 .sorted(Comparator.comparing(member -> !isMissingOrSick(member.getKey())))
                 .forEach(member -> checkMember(member.getKey(), member.getValue()));
@@ -152,7 +170,8 @@ public final class ClusterSafety {
     }
 
     private boolean isUnverified(NodeId member, PartitionId partition) {
-        return reports.values().stream()
+        return membership.missedChanges().membersAffecting(partition, replicaCounts.last()).contains(member)
+                || reports.values().stream()
                 .map(report -> report.unverified().getOrDefault(member.value(), Set.of()))
                 .anyMatch(unverified -> unverified.contains(partition.value()));
     }
@@ -171,6 +190,9 @@ public final class ClusterSafety {
     }
 
     private void checkRegion(String region) {
+        if (ring.members(region).stream().map(Member::id).allMatch(removed::contains)) {
+            return;
+        }
         if (isUnreachable(region)) {
             findings.add(new Finding.UnreachableRegion(region));
             return;
@@ -211,6 +233,8 @@ public final class ClusterSafety {
                 missing.addAll(replicas.stream().filter(partition.missing::contains).toList());
             }
         }
+        // The remedy, a restart, does not apply to them.
+        removed.forEach(missing::remove);
         if (withoutMajority > 0) {
             findings.add(new Finding.NoMajority(n, withoutMajority, List.copyOf(missing)));
         }
@@ -240,18 +264,22 @@ public final class ClusterSafety {
                 && response.announcedHealth.isDiskFault()) {
             findings.add(new Finding.Sick(member, response.announcedHealth));
         } else if (isMissing(member)) {
-            findings.add(new Finding.Unreachable(member, count(member, Partition::replicas)));
+            findings.add(new Finding.Unreachable(member, countStored(member)));
         } else {
             findings.add(new Finding.Unreported(member));
         }
-        long unverified = count(member, Partition::unverified);
+        long unverified = partitions.stream().filter(partition -> partition.unverified.contains(member)).count();
         if (unverified > 0) {
             findings.add(new Finding.Unverified(member, unverified));
         }
     }
 
-    private long count(NodeId member, Function<Partition, List<NodeId>> role) {
-        return partitions.stream().map(role).filter(nodes -> nodes.contains(member)).count();
+    /** During a ring change, writes need a quorum in both rings, so a replica in either counts. */
+    private long countStored(NodeId member) {
+        Topology topology = membership.topology();
+        return partitions.stream()
+                .filter(partition -> topology.writeReplicas(partition.id, replicaCounts.last()).contains(member))
+                .count();
     }
 
     private void checkLag(Lag.Kind kind) {

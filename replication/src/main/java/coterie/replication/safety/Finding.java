@@ -64,6 +64,9 @@ public sealed interface Finding {
         }
     }
 
+    /** A member is being removed or replaced as dead. It had a replica of this many partitions. */
+    record Rebuilding(NodeId member, long partitions) implements Finding {}
+
     /** A member responds without a report. */
     record Unreported(NodeId member) implements Finding {
         @Override

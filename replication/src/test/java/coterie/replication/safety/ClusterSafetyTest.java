@@ -17,9 +17,13 @@ import coterie.replication.membership.metadata.Command;
 import coterie.replication.safety.ClusterSafety.Response;
 import coterie.replication.testkit.TestMetadata;
 import coterie.ring.Member;
+import coterie.ring.Membership;
+import coterie.ring.MissedChanges;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
+import coterie.ring.RingChange;
+import coterie.ring.RingChangeResult;
 import coterie.storage.LossMarker;
 import coterie.storage.PendingRepair;
 import java.util.ArrayList;
@@ -31,6 +35,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +56,8 @@ class ClusterSafetyTest {
     private final List<Member> members =
             new ArrayList<>(Stream.of(N1, N2, N3).map(Member::of).toList());
 
+    private Function<Membership, Membership> changes = Function.identity();
+
     private static Response responseWith(MemberSafety report) {
         return new Response(ReplicaState.OK, report, Health.HEALTHY);
     }
@@ -68,7 +75,25 @@ class ClusterSafetyTest {
     private ClusterSafety assess() {
         members.forEach(
                 member -> responses.putIfAbsent(member.id(), responseWith(new FakeReport())));
-        return new ClusterSafety(Ring.initial(members, 8), replicaCounts, responses);
+        return new ClusterSafety(changes.apply(Membership.initial(Ring.initial(members, 8))), replicaCounts, responses);
+    }
+
+    private void then(Function<Membership, RingChangeResult> step) {
+        changes = changes.andThen(step).andThen(result -> ((RingChangeResult.Accepted) result).newMembership());
+    }
+
+    private void begin(RingChange change) {
+        then(membership -> membership.propose(change, 3));
+    }
+
+    private void advance() {
+        changes = changes.andThen(Membership::advance);
+    }
+
+    /** The number of partitions that the member stores before any change. */
+    private long partitionsOf(NodeId member) {
+        Ring ring = Ring.initial(members, 8);
+        return ring.partitioner().all().stream().filter(id -> ring.replicas(id).contains(member, 3)).count();
     }
 
     private void assertVerdict(Verdict verdict, Finding... findings) {
@@ -300,5 +325,72 @@ class ClusterSafetyTest {
 
         assertThat(MemberSafety.unverifiedBy(N1, repairs))
                 .isEqualTo(Map.of("n1", Set.of(2, 3), "n2", Set.of(1)));
+    }
+
+    @Test
+    void aRemovedMemberIsNamedUntilTheChangeEndsEvenIfItResponds() {
+        addMembers(Member.HOME_REGION, 1, "n4");
+        Finding rebuilding = new Finding.Rebuilding(N2, partitionsOf(N2));
+        second.hasHints = true;
+
+        begin(new RingChange.Remove(N2, false));
+        assertVerdict(Verdict.DEGRADED, rebuilding);
+        assertThat(assess().partitions()).allMatch(each -> each.missing().contains(N2) == each.replicas().contains(N2));
+        advance();
+        assertVerdict(Verdict.DEGRADED, rebuilding);
+        advance();
+        assertVerdict(Verdict.SAFE);
+    }
+
+    @Test
+    void aSecondFailureDuringARemovalNamesOnlyTheMemberThatCanReturn() {
+        begin(new RingChange.Remove(N2, true));
+        fail(N3, ReplicaState.UNREACHABLE);
+
+        assertVerdict(Verdict.AT_RISK, new Finding.NoMajority(3, 8, List.of(N3)), new Finding.Rebuilding(N2, 8), new Finding.Unreachable(N3, 8));
+    }
+
+    @Test
+    void aRegionThatIsBeingRemovedIsNotCalledUnreachable() {
+        addMembers("east", 1, "e1", "e2", "e3");
+        List<NodeId> east = List.of(id("e1"), id("e2"), id("e3"));
+        begin(RingChange.of(east.stream().<RingChange>map(id -> new RingChange.Remove(id, false)).toList()));
+
+        assertVerdict(Verdict.DEGRADED, east.stream().map(id -> new Finding.Rebuilding(id, 8)).toArray(Finding[]::new));
+    }
+
+    /** The reports were requested during a removal that has since been cancelled. */
+    @Test
+    void aMemberThatWasNotAskedIsUnreachable() {
+        ClusterSafety safety = new ClusterSafety(Membership.initial(Ring.initial(members, 8)), replicaCounts, responses);
+
+        assertThat(safety.findings()).containsExactly(new Finding.Unreachable(N3, 8));
+    }
+
+    @Test
+    void aGracefulChangeIsSafeWhileTheReplicasOfBothRingsRespond() {
+        NodeId successor = id("n4");
+        responses.put(successor, responseWith(new FakeReport()));
+        begin(new RingChange.Replace(N2, Member.of(successor), false));
+        assertVerdict(Verdict.SAFE);
+        fail(successor, ReplicaState.UNREACHABLE);
+        assertVerdict(Verdict.DEGRADED, new Finding.Unreachable(successor, 8));
+
+        responses.put(successor, responseWith(new FakeReport()));
+        advance();
+        assertVerdict(Verdict.SAFE);
+        fail(N2, ReplicaState.UNREACHABLE);
+        assertVerdict(Verdict.DEGRADED, new Finding.Unreachable(N2, 8));
+    }
+
+    @Test
+    void aMemberThatMissedAChangeIsUnverifiedOnlyForALargerN() {
+        addMembers(Member.HOME_REGION, 1, "n4");
+        MissedChanges missed = new MissedChanges(new TreeSet<>(), new TreeMap<>(Map.of(N2, Set.of(PartitionId.of(0)))), 3);
+        changes = membership -> membership.with(missed);
+        assertVerdict(Verdict.SAFE);
+
+        replicaCounts.add(4);
+        assertVerdict(Verdict.DEGRADED, new Finding.Unverified(N2, 1));
     }
 }

@@ -210,7 +210,7 @@ final class PlainWorkload {
         int eventCount = timeline.eventCount();
         findings =
                 new ClusterSafety(
-                                metadata.membership().topology().readRing(),
+                                metadata.membership(),
                                 ClusterSafety.replicaCountsInUse(metadata),
                                 collectReports(asked))
                         .findings();

@@ -3,7 +3,6 @@ package coterie.simulator.cluster;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Node;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.Health;
@@ -23,28 +22,32 @@ import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
+import coterie.ring.MemberState;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster that records its acknowledged writes. Whenever the verdict is safe, they must be on
- * disks outside any one node and any one region. Periodic repair is too rare to help.
+ * the disks of all their replicas. Periodic repair is too rare to help.
  */
 final class SafetyCheck extends TwoRegions {
 
     static final String BUCKET = ExpiryInterceptor.BUCKET_PREFIX;
-    static final String VIOLATION = "is safe with a single copy";
+    static final String VIOLATION = "is safe without a replica";
 
     private static final long DAY_MILLIS = 86_400_000;
+    private static final int REPORT_TIMEOUT_MILLIS = 3_000;
     private static final long WRITE_TIMEOUT_NANOS = 1_000 * Scenario.MILLIS;
 
     /** What a planted fault omits from the members' reports. */
@@ -60,7 +63,12 @@ final class SafetyCheck extends TwoRegions {
     Omission omission = Omission.NONE;
 
     SafetyCheck(int regionCount, boolean hasHints) {
+        this(Scenario.forScript(1, 0, 0, PlantedFault.NONE), regionCount, hasHints);
+    }
+
+    SafetyCheck(Scenario base, int regionCount, boolean hasHints) {
         super(
+                base,
                 regionCount,
                 new HintSettings(hasHints, 60_000),
                 new RepairSettings(true, 1_000 * DAY_MILLIS, 15_000));
@@ -84,6 +92,15 @@ final class SafetyCheck extends TwoRegions {
 
     /** Writes a new key with W = 1. */
     void writeOrdinary(Machine machine, String name, @Nullable Integer n) {
+        var _ = await(listener -> sendOrdinary(machine, name, n, listener));
+    }
+
+    /** Does not wait for the response. */
+    void sendOrdinary(Machine machine, String name) {
+        sendOrdinary(machine, name, null, _ -> {});
+    }
+
+    private void sendOrdinary(Machine machine, String name, @Nullable Integer n, Consumer<Object> listener) {
         PutRequest put =
                 new PutRequest(
                         key(name),
@@ -93,13 +110,24 @@ final class SafetyCheck extends TwoRegions {
                         ReplicaCount.Symbolic.ONE,
                         Quorum.Kind.SLOPPY,
                         WRITE_TIMEOUT_NANOS);
-        Object outcome = await(listener -> node(machine).ordinaryKeys().put(put, listener::accept));
-        if (outcome instanceof WriteOutcome.Written && !Objects.equals(n, 1)) {
-            writes.add(new Written(key(name), false, cluster.scheduler().now()));
-        }
+        node(machine).ordinaryKeys().put(put, outcome -> {
+            if (outcome instanceof WriteOutcome.Written && !Objects.equals(n, 1)) {
+                writes.add(new Written(key(name), false, cluster.scheduler().now()));
+            }
+            listener.accept(outcome);
+        });
     }
 
     void writeStrong(Machine machine, String name) {
+        var _ = await(listener -> sendStrong(machine, name, listener));
+    }
+
+    /** Does not wait for the response. */
+    void sendStrong(Machine machine, String name) {
+        sendStrong(machine, name, _ -> {});
+    }
+
+    private void sendStrong(Machine machine, String name, Consumer<Object> listener) {
         Content value = new Content("", "value".getBytes(ISO_8859_1));
         StrongRequest request =
                 new StrongRequest(
@@ -107,10 +135,12 @@ final class SafetyCheck extends TwoRegions {
                         new StrongRequest.Change(Condition.Always.ALWAYS, value),
                         null,
                         WRITE_TIMEOUT_NANOS);
-        if (await(listener -> node(machine).strongKeys().execute(request, listener::accept))
-                instanceof StrongOutcome.Changed) {
-            writes.add(new Written(key(name), true, cluster.scheduler().now()));
-        }
+        node(machine).strongKeys().execute(request, outcome -> {
+            if (outcome instanceof StrongOutcome.Changed) {
+                writes.add(new Written(key(name), true, cluster.scheduler().now()));
+            }
+            listener.accept(outcome);
+        });
     }
 
     /** Destroys a node's disks, and forgives the loss of the writes that only they held. */
@@ -130,35 +160,54 @@ final class SafetyCheck extends TwoRegions {
         }
     }
 
-    /** Assesses the cluster, as if every report arrived, and checks the disks if it is safe. */
+    /**
+     * Assesses the cluster as each member would if every report arrived, and checks the disks if
+     * one of them calls it safe. Returns the assessment of a member with the latest ring.
+     */
     ClusterSafety check() {
         long inFlightSince = cluster.scheduler().now() - Lag.IN_FLIGHT_MILLIS * Scenario.MILLIS;
-        ClusterMetadata metadata = cluster.processes().getFirst().node().metadata();
-        SortedMap<NodeId, ClusterSafety.Response> responses = new TreeMap<>();
-        for (Machine machine : cluster.machines()) {
-            SimulatedReport report = machine.process() == null ? null : report(machine);
-            ReplicaState state = report == null ? ReplicaState.UNREACHABLE : ReplicaState.OK;
-            responses.put(machine.id(), new ClusterSafety.Response(state, report, Health.HEALTHY));
+        SortedMap<NodeId, SimulatedReport> reports = collectReports();
+        List<ClusterMetadata> views =
+                cluster.servingProcesses().stream()
+                        .map(process -> process.node().metadata())
+                        .distinct()
+                        .sorted(Comparator.comparing(view -> view.membership().epoch()))
+                        .toList();
+        List<ClusterSafety> assessments = views.stream().map(view -> assess(view, reports)).toList();
+        for (int i = 0; i < views.size(); i++) {
+            if (assessments.get(i).verdict() == Verdict.SAFE) {
+                ClusterMetadata view = views.get(i);
+                List.copyOf(writes).stream()
+                        .filter(write -> write.atNanos < inFlightSince)
+                        .forEach(write -> requireCopies(write, view));
+            }
         }
-        ClusterSafety safety =
-                new ClusterSafety(
-                        cluster.ring(), ClusterSafety.replicaCountsInUse(metadata), responses);
-        if (safety.verdict() == Verdict.SAFE) {
-            writes.stream()
-                    .filter(write -> write.atNanos < inFlightSince)
-                    .filter(write -> write.isStrong || metadata.bucket(BUCKET).n() > 1)
-                    .forEach(this::requireCopies);
-        }
-        return safety;
+        return assessments.getLast();
     }
 
-    private void requireCopies(Written write) {
-        List<NodeId> holders = holders(write).stream().map(Machine::id).toList();
-        long domains =
-                east.isEmpty()
-                        ? holders.size()
-                        : holders.stream().map(cluster::regionOf).distinct().count();
-        assertThat(domains).as("%s %s: %s", write, VIOLATION, holders).isGreaterThan(1);
+    /** As in a real node, a member that is being removed is not asked. */
+    private static ClusterSafety assess(ClusterMetadata view, Map<NodeId, SimulatedReport> reports) {
+        SortedMap<NodeId, ClusterSafety.Response> responses = new TreeMap<>();
+        view.membership().states().forEach((member, memberState) -> {
+            SimulatedReport report = reports.get(member);
+            ReplicaState state = report == null ? ReplicaState.UNREACHABLE : ReplicaState.OK;
+            if (memberState != MemberState.REMOVED) {
+                responses.put(member, new ClusterSafety.Response(state, report, Health.HEALTHY));
+            }
+        });
+        return new ClusterSafety(view.membership(), ClusterSafety.replicaCountsInUse(view), responses);
+    }
+
+    private void requireCopies(Written write, ClusterMetadata view) {
+        int n = write.isStrong ? view.strong().replicaCount() : view.bucket(BUCKET).n();
+        PartitionId partition = cluster.partitioner().of(write.key);
+        // Only ordinary keys have n replicas in each region.
+        List<NodeId> replicas = write.isStrong ? cluster.ring().preferenceList(partition, n).primaries() : cluster.ring().replicas(partition).nodes(n);
+        for (NodeId replica : replicas) {
+            assertThat(n == 1 || holds(cluster.machine(replica), write))
+                    .as("%s %s on %s at epoch %s", write, VIOLATION, replica, view.membership().epoch())
+                    .isTrue();
+        }
     }
 
     int copiesOf(String name) {
@@ -166,28 +215,32 @@ final class SafetyCheck extends TwoRegions {
     }
 
     private List<Machine> holders(Written write) {
-        return cluster.machines().stream()
-                .filter(machine ->
-                        write.isStrong
-                                ? machine.process() != null && hasStrongValue(machine, write.key)
-                                : !machine.durableRecord(write.key).siblings().isAbsent())
-                .toList();
+        return cluster.machines().stream().filter(machine -> holds(machine, write)).toList();
     }
 
-    private SimulatedReport report(Machine machine) {
-        Node node = node(machine);
-        Map<String, Set<Integer>> uncopied = new TreeMap<>();
-        if (omission != Omission.RAISED_N) {
-            var _ =
-                    await(listener ->
-                            node.repair()
-                                    .reportUncopied(partitions -> {
-                                        uncopied.putAll(partitions);
-                                        listener.accept(partitions);
-                                    }));
+    private boolean holds(Machine machine, Written write) {
+        return write.isStrong
+                ? machine.process() != null && hasStrongValue(machine, write.key)
+                : !machine.isRetired() && !machine.durableRecord(write.key).siblings().isAbsent();
+    }
+
+    private SortedMap<NodeId, SimulatedReport> collectReports() {
+        SortedMap<NodeId, SimulatedReport> reports = new TreeMap<>();
+        List<SimulatedProcess> asked = cluster.processes();
+        asked.forEach(process -> requestReport(process, report -> reports.put(process.self(), report)));
+        for (int millis = 0; millis < REPORT_TIMEOUT_MILLIS && reports.size() < asked.size(); millis++) {
+            advanceMillis(1);
+            // A member that has left exits without a response.
+            asked = asked.stream().filter(cluster.processes()::contains).toList();
         }
-        LagReport lag = (LagReport) await(listener -> node.repair().reportLag(listener::accept));
-        return SimulatedReport.of(
-                machine.process(), omission == Omission.LAG ? LagReport.UNKNOWN : lag, uncopied);
+        return reports;
+    }
+
+    private void requestReport(SimulatedProcess process, Consumer<SimulatedReport> listener) {
+        switch (omission) {
+            case NONE -> SimulatedReport.request(process, listener);
+            case LAG -> process.node().repair().reportUncopied(uncopied -> listener.accept(SimulatedReport.of(process, LagReport.UNKNOWN, uncopied)));
+            case RAISED_N -> process.node().repair().reportLag(lag -> listener.accept(SimulatedReport.of(process, lag, Map.of())));
+        }
     }
 }

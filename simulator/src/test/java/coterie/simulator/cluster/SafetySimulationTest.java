@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** While the cluster is safe, the loss of one node or region loses no acknowledged write. */
+/** While the cluster is safe, every replica has every acknowledged write. */
 class SafetySimulationTest {
 
     private static void crashCoordinatorBeforeItReplicates(Omission omission) {

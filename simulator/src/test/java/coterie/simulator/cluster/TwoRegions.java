@@ -55,9 +55,14 @@ abstract class TwoRegions {
 
     /** With one region, east is empty. */
     TwoRegions(int regionCount, HintSettings hints, RepairSettings repair) {
+        this(Scenario.forScript(1, 0, 0, PlantedFault.NONE), regionCount, hints, repair);
+    }
+
+    /** Takes the seed and the members of home from the base. */
+    TwoRegions(Scenario base, int regionCount, HintSettings hints, RepairSettings repair) {
         cluster =
                 newCluster(
-                        regionCount, new Scenario.RepairConfig(hints, 16 << 20, repair, 1L << 30));
+                        base, regionCount, new Scenario.RepairConfig(hints, 16 << 20, repair, 1L << 30));
         interceptor = new ExpiryInterceptor(cluster, ExpiryFault.NONE);
         cluster.machines().forEach(Machine::start);
         cluster.scheduler().time().advanceMillis(20_000);
@@ -65,8 +70,7 @@ abstract class TwoRegions {
         east = machinesOf(EAST);
     }
 
-    private SimulatedCluster newCluster(int regionCount, Scenario.RepairConfig repair) {
-        Scenario base = Scenario.forScript(1, 0, 0, PlantedFault.NONE);
+    private SimulatedCluster newCluster(Scenario base, int regionCount, Scenario.RepairConfig repair) {
         Scenario scenario =
                 new Scenario(
                         base.seed(),
@@ -88,8 +92,8 @@ abstract class TwoRegions {
                 new SimulatedCluster(
                         scenario.withRegions(regionCount),
                         new TracedScheduler(new TraceHash((_, _, _) -> {})),
-                        new SplittableRandom(1),
-                        new NodeObserver() {
+                        new SplittableRandom(base.seed()),
+ new NodeObserver() {
                             @Override
                             public void onSent(NodeId from, NodeId to, Packet packet) {
                                 if (packet.name().equals("FoldTotals")) {
