@@ -74,7 +74,7 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
                                 self,
                                 directory.value(),
                                 state.directories().currentOf(self),
-                                startedMillis),
+                                state.directories().nextSinceMillis(self, startedMillis)),
                 state ->
                         state.directories().currentOf(self) == directory.value()
                                 || state.directories().isReplaced(self, directory)

@@ -228,7 +228,10 @@ record ReturnCheck(
                 : Risk.NONE;
     }
 
-    /** A directory can be registered before any member has stored its run. */
+    /**
+     * A directory can be registered before any member has stored its run. No run of this directory
+     * is ordered before a registration or run that it heard of while it was new.
+     */
     private boolean isReplaced(Collection<Reply> replies, @Nullable Registration other) {
         return other != null
                 && hasPast()

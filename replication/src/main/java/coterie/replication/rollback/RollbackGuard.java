@@ -524,6 +524,9 @@ public final class RollbackGuard implements RollbackWitnesses {
                                         ProcessRun.RUNNING_POSITION,
                                         runOrder))
                         .withPurges(purgeHistory());
+        if (!check.hasPast()) {
+            history = history.withLocalRunsFrom(predecessorOrder());
+        }
         if (verdict.isCurrent()) {
             currentAtSavedNanos = environment.nanos();
             history = history.withCurrentAt(advancedCurrentAt(history));
@@ -541,6 +544,18 @@ public final class RollbackGuard implements RollbackWitnesses {
                 loss == Loss.RECORDED
                         || (loss == Loss.NONE && (isCheckComplete || isTrusted || !check.isCopy()));
         return isChecked ? history.withFileIdentity(inputs.fileIdentity()) : history;
+    }
+
+    /**
+     * A new directory succeeds every registration and run that it hears of, whatever the clocks
+     * say. That includes its runs which ended before they heard of them, because the {@link
+     * ReturnCheck} of a later start would otherwise take the predecessor for a successor.
+     */
+    private long predecessorOrder() {
+        Registration other = otherRegisteredDirectory();
+        return check.lostRuns(replies.values()).stream()
+                .mapToLong(ProcessRun::runOrder)
+                .reduce(other == null ? 0 : other.sinceMillis(), Math::max);
     }
 
     private long advancedCurrentAt(RunHistory history) {

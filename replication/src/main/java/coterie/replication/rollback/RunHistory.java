@@ -69,6 +69,19 @@ public record RunHistory(
                 updated, peerRuns, newMinOrder, fileIdentity, currentAtMillis, purges);
     }
 
+    /** Returns a copy in which no local run is ordered before this. */
+    RunHistory withLocalRunsFrom(long order) {
+        return new RunHistory(
+                localRuns.stream()
+                        .map(run -> run.merged(new ProcessRun(run.id(), 0, run.position(), order)))
+                        .toList(),
+                peerRuns,
+                minCheckedOrder,
+                fileIdentity,
+                currentAtMillis,
+                purges);
+    }
+
     RunHistory withPeerRun(NodeId member, ProcessRun run) {
         TreeMap<NodeId, List<ProcessRun>> updated = new TreeMap<>(peerRuns);
         updated.put(

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A data directory from the past serves if it can, and otherwise spreads nothing and exits. */
 class OldDirectoryTest extends OldDirectoryCluster {
@@ -142,6 +143,48 @@ class OldDirectoryTest extends OldDirectoryCluster {
         assertThat(Objects.requireNonNull(machine.predecessor()).isRetired()).isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void newDiskWithASlowClockTakesOverAfterRestarts(boolean isPredecessorWitnessed) {
+        start(1, 4);
+        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof WitnessRequest && !isPredecessorWitnessed;
+        replaceDisk();
+        assertThat(registeredDirectory()).isEqualTo(machine.directoryId().value());
+
+        // The first run meets no member, and the second cannot register.
+        machine.setClockSkewMillis(-3_600_000);
+        filter = (from, _, _) -> from.equals(machine.id());
+        replaceDisk();
+        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof ConsensusMessage;
+        restart();
+        assertThat(registeredDirectory()).isNotEqualTo(machine.directoryId().value());
+        filter = (_, _, _) -> false;
+        restart();
+
+        assertThat(machine.isRetired()).isFalse();
+        assertThat(registeredDirectory()).isEqualTo(machine.directoryId().value());
+    }
+
+    @Test
+    void unrecordedDirectoryYieldsToARegisteredSuccessorIfBothClocksAreSlow() {
+        start(1, 4);
+        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof WitnessRequest;
+        replaceDisk();
+        machine.setClockSkewMillis(-3_600_000);
+        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof ConsensusMessage;
+        replaceDisk();
+        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof WitnessRequest;
+        replaceDisk();
+        assertThat(registeredDirectory()).isEqualTo(machine.directoryId().value());
+        filter = (_, _, _) -> false;
+
+        machine.startPredecessor();
+        advance(15_000);
+
+        assertThat(registeredDirectory()).isEqualTo(machine.directoryId().value());
+        assertThat(Objects.requireNonNull(machine.predecessor()).isRetired()).isTrue();
+    }
+
     @Test
     void replacedDiskGetsNoVoteWhileItsSuccessorsIncarnationIsUnknown() {
         start(1, 4);
@@ -198,6 +241,12 @@ class OldDirectoryTest extends OldDirectoryCluster {
         machine.crash();
         advance(2_000);
         machine.wipe(IntStream.range(0, machine.shardCount()).boxed().toList());
+        machine.start();
+        advance(15_000);
+    }
+
+    private void restart() {
+        machine.crash();
         machine.start();
         advance(15_000);
     }

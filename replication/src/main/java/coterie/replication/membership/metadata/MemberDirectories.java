@@ -28,8 +28,8 @@ public record MemberDirectories(SortedMap<NodeId, Registration> byMember) {
     /**
      * The directories of one member.
      *
-     * @param sinceMillis the wall time of the start at which the directory registered. No directory
-     *     that had run before then takes over by itself
+     * @param sinceMillis the wall time of the start at which the directory registered, but later
+     *     than its predecessor's. No directory that had run before then takes over by itself
      * @param replaced the member's earlier directories, newest first
      */
     public record Registration(long current, long sinceMillis, List<Long> replaced) {
@@ -46,6 +46,12 @@ public record MemberDirectories(SortedMap<NodeId, Registration> byMember) {
     public long currentOf(NodeId member) {
         Registration registration = byMember.get(member);
         return registration == null ? 0 : registration.current();
+    }
+
+    /** The {@link Registration#sinceMillis} of a takeover. A slow clock must not reorder them. */
+    public long nextSinceMillis(NodeId member, long startedMillis) {
+        Registration current = byMember.get(member);
+        return current == null ? startedMillis : Math.max(startedMillis, current.sinceMillis() + 1);
     }
 
     /** Returns null unless the member's directory has taken the place of another. */
