@@ -33,7 +33,10 @@ class MemberReportsTest {
 
             assertThat(produced).hasValue(2);
 
-            api.store.propose(new Command.Begin(new RingChange.Remove(new NodeId("n2"), true), null), 1, _ -> {});
+            api.store.propose(
+                    new Command.Begin(new RingChange.Remove(new NodeId("n2"), true), null),
+                    1,
+                    _ -> {});
             reports.gather(SafetyReport.TOPIC, _ -> {});
             assertThat(produced).hasValue(3);
         }

@@ -182,7 +182,10 @@ class SafetyAssessmentTest {
     @Test
     void unreachableStandbyLeavesClusterSafe() {
         setFailure("n9", ReplicaState.UNREACHABLE);
-        List<Member> members = Stream.of("n1", "n2", "n3", "n9").map(id -> Member.of(new NodeId(id)).withWeight(id.equals("n9") ? 0 : 1)).toList();
+        List<Member> members =
+                Stream.of("n1", "n2", "n3", "n9")
+                        .map(id -> Member.of(new NodeId(id)).withWeight(id.equals("n9") ? 0 : 1))
+                        .toList();
 
         assertVerdict(assess(members, 3), Verdict.SAFE, "n9 is unreachable");
     }
@@ -326,7 +329,10 @@ class SafetyAssessmentTest {
                         responses.putIfAbsent(
                                 member.id(), new MemberResponse<>(ReplicaState.OK, healthy)));
         return SafetyAssessment.of(
-                Membership.initial(twoRegions()), new TreeSet<>(List.of(3)), responses, _ -> announcedHealth);
+                Membership.initial(twoRegions()),
+                new TreeSet<>(List.of(3)),
+                responses,
+                _ -> announcedHealth);
     }
 
     @Test

@@ -215,7 +215,7 @@ class LargeClusterStatusTest {
                             : new MemberResponse<>(ReplicaState.OK, survivorReport()));
         }
         return SafetyAssessment.of(
-Membership.initial(Ring.initial(members, 256)),
+                Membership.initial(Ring.initial(members, 256)),
                 new TreeSet<>(Set.of(3)),
                 responses,
                 _ -> Health.HEALTHY);

@@ -71,7 +71,9 @@ public final class ClusterSafety {
      * @param responses a member without one counts as unreachable
      */
     public ClusterSafety(
-            Membership membership, SortedSet<Integer> replicaCounts, SortedMap<NodeId, Response> responses) {
+            Membership membership,
+            SortedSet<Integer> replicaCounts,
+            SortedMap<NodeId, Response> responses) {
         this.membership = membership;
         this.ring = membership.topology().readRing();
         PendingRingChange change = membership.pendingChange();
@@ -79,7 +81,8 @@ public final class ClusterSafety {
         this.replicaCounts = replicaCounts;
         membership.states().keySet().stream()
                 .filter(member -> !removed.contains(member))
-                .forEach(member -> this.responses.put(member, responses.getOrDefault(member, NO_RESPONSE)));
+                .forEach(member ->
+                        this.responses.put(member, responses.getOrDefault(member, NO_RESPONSE)));
         this.responses.forEach((member, response) -> {
             if (response.report != null) {
                 reports.put(member, response.report);
@@ -91,7 +94,8 @@ public final class ClusterSafety {
         }
         replicaCounts.forEach(this::checkReplicaCount);
         checkRaisedBuckets();
-        removed.forEach(member -> findings.add(new Finding.Rebuilding(member, countStored(member))));
+        removed.forEach(
+                member -> findings.add(new Finding.Rebuilding(member, countStored(member))));
         // Missing and sick members come first, because they are why other members hold hints.
         this.responses.entrySet().stream()
                 .filter(member -> !isInUnreachableRegion(member.getKey()))
@@ -170,10 +174,13 @@ public final class ClusterSafety {
     }
 
     private boolean isUnverified(NodeId member, PartitionId partition) {
-        return membership.missedChanges().membersAffecting(partition, replicaCounts.last()).contains(member)
+        return membership
+                        .missedChanges()
+                        .membersAffecting(partition, replicaCounts.last())
+                        .contains(member)
                 || reports.values().stream()
-                .map(report -> report.unverified().getOrDefault(member.value(), Set.of()))
-                .anyMatch(unverified -> unverified.contains(partition.value()));
+                        .map(report -> report.unverified().getOrDefault(member.value(), Set.of()))
+                        .anyMatch(unverified -> unverified.contains(partition.value()));
     }
 
     /** The advice for one missing member, to replace it, is wrong if its region is cut off. */
@@ -268,7 +275,10 @@ public final class ClusterSafety {
         } else {
             findings.add(new Finding.Unreported(member));
         }
-        long unverified = partitions.stream().filter(partition -> partition.unverified.contains(member)).count();
+        long unverified =
+                partitions.stream()
+                        .filter(partition -> partition.unverified.contains(member))
+                        .count();
         if (unverified > 0) {
             findings.add(new Finding.Unverified(member, unverified));
         }
@@ -278,7 +288,8 @@ public final class ClusterSafety {
     private long countStored(NodeId member) {
         Topology topology = membership.topology();
         return partitions.stream()
-                .filter(partition -> topology.writeReplicas(partition.id, replicaCounts.last()).contains(member))
+                .filter(partition ->
+                        topology.writeReplicas(partition.id, replicaCounts.last()).contains(member))
                 .count();
     }
 

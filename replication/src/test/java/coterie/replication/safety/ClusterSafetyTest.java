@@ -75,11 +75,16 @@ class ClusterSafetyTest {
     private ClusterSafety assess() {
         members.forEach(
                 member -> responses.putIfAbsent(member.id(), responseWith(new FakeReport())));
-        return new ClusterSafety(changes.apply(Membership.initial(Ring.initial(members, 8))), replicaCounts, responses);
+        return new ClusterSafety(
+                changes.apply(Membership.initial(Ring.initial(members, 8))),
+                replicaCounts,
+                responses);
     }
 
     private void then(Function<Membership, RingChangeResult> step) {
-        changes = changes.andThen(step).andThen(result -> ((RingChangeResult.Accepted) result).newMembership());
+        changes =
+                changes.andThen(step)
+                        .andThen(result -> ((RingChangeResult.Accepted) result).newMembership());
     }
 
     private void begin(RingChange change) {
@@ -93,7 +98,9 @@ class ClusterSafetyTest {
     /** The number of partitions that the member stores before any change. */
     private long partitionsOf(NodeId member) {
         Ring ring = Ring.initial(members, 8);
-        return ring.partitioner().all().stream().filter(id -> ring.replicas(id).contains(member, 3)).count();
+        return ring.partitioner().all().stream()
+                .filter(id -> ring.replicas(id).contains(member, 3))
+                .count();
     }
 
     private void assertVerdict(Verdict verdict, Finding... findings) {
@@ -335,7 +342,8 @@ class ClusterSafetyTest {
 
         begin(new RingChange.Remove(N2, false));
         assertVerdict(Verdict.DEGRADED, rebuilding);
-        assertThat(assess().partitions()).allMatch(each -> each.missing().contains(N2) == each.replicas().contains(N2));
+        assertThat(assess().partitions())
+                .allMatch(each -> each.missing().contains(N2) == each.replicas().contains(N2));
         advance();
         assertVerdict(Verdict.DEGRADED, rebuilding);
         advance();
@@ -347,22 +355,34 @@ class ClusterSafetyTest {
         begin(new RingChange.Remove(N2, true));
         fail(N3, ReplicaState.UNREACHABLE);
 
-        assertVerdict(Verdict.AT_RISK, new Finding.NoMajority(3, 8, List.of(N3)), new Finding.Rebuilding(N2, 8), new Finding.Unreachable(N3, 8));
+        assertVerdict(
+                Verdict.AT_RISK,
+                new Finding.NoMajority(3, 8, List.of(N3)),
+                new Finding.Rebuilding(N2, 8),
+                new Finding.Unreachable(N3, 8));
     }
 
     @Test
     void aRegionThatIsBeingRemovedIsNotCalledUnreachable() {
         addMembers("east", 1, "e1", "e2", "e3");
         List<NodeId> east = List.of(id("e1"), id("e2"), id("e3"));
-        begin(RingChange.of(east.stream().<RingChange>map(id -> new RingChange.Remove(id, false)).toList()));
+        begin(
+                RingChange.of(
+                        east.stream()
+                                .<RingChange>map(id -> new RingChange.Remove(id, false))
+                                .toList()));
 
-        assertVerdict(Verdict.DEGRADED, east.stream().map(id -> new Finding.Rebuilding(id, 8)).toArray(Finding[]::new));
+        assertVerdict(
+                Verdict.DEGRADED,
+                east.stream().map(id -> new Finding.Rebuilding(id, 8)).toArray(Finding[]::new));
     }
 
     /** The reports were requested during a removal that has since been cancelled. */
     @Test
     void aMemberThatWasNotAskedIsUnreachable() {
-        ClusterSafety safety = new ClusterSafety(Membership.initial(Ring.initial(members, 8)), replicaCounts, responses);
+        ClusterSafety safety =
+                new ClusterSafety(
+                        Membership.initial(Ring.initial(members, 8)), replicaCounts, responses);
 
         assertThat(safety.findings()).containsExactly(new Finding.Unreachable(N3, 8));
     }
@@ -386,7 +406,9 @@ class ClusterSafetyTest {
     @Test
     void aMemberThatMissedAChangeIsUnverifiedOnlyForALargerN() {
         addMembers(Member.HOME_REGION, 1, "n4");
-        MissedChanges missed = new MissedChanges(new TreeSet<>(), new TreeMap<>(Map.of(N2, Set.of(PartitionId.of(0)))), 3);
+        MissedChanges missed =
+                new MissedChanges(
+                        new TreeSet<>(), new TreeMap<>(Map.of(N2, Set.of(PartitionId.of(0)))), 3);
         changes = membership -> membership.with(missed);
         assertVerdict(Verdict.SAFE);
 

@@ -147,7 +147,11 @@ class OldDirectoryTest extends OldDirectoryCluster {
     @ValueSource(booleans = {false, true})
     void newDiskWithASlowClockTakesOverAfterRestarts(boolean isPredecessorWitnessed) {
         start(1, 4);
-        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof WitnessRequest && !isPredecessorWitnessed;
+        filter =
+                (from, _, message) ->
+                        from.equals(machine.id())
+                                && message instanceof WitnessRequest
+                                && !isPredecessorWitnessed;
         replaceDisk();
         assertThat(registeredDirectory()).isEqualTo(machine.directoryId().value());
 
@@ -155,7 +159,9 @@ class OldDirectoryTest extends OldDirectoryCluster {
         machine.setClockSkewMillis(-3_600_000);
         filter = (from, _, _) -> from.equals(machine.id());
         replaceDisk();
-        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof ConsensusMessage;
+        filter =
+                (from, _, message) ->
+                        from.equals(machine.id()) && message instanceof ConsensusMessage;
         restart();
         assertThat(registeredDirectory()).isNotEqualTo(machine.directoryId().value());
         filter = (_, _, _) -> false;
@@ -168,12 +174,18 @@ class OldDirectoryTest extends OldDirectoryCluster {
     @Test
     void unrecordedDirectoryYieldsToARegisteredSuccessorIfBothClocksAreSlow() {
         start(1, 4);
-        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof WitnessRequest;
+        filter =
+                (from, _, message) ->
+                        from.equals(machine.id()) && message instanceof WitnessRequest;
         replaceDisk();
         machine.setClockSkewMillis(-3_600_000);
-        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof ConsensusMessage;
+        filter =
+                (from, _, message) ->
+                        from.equals(machine.id()) && message instanceof ConsensusMessage;
         replaceDisk();
-        filter = (from, _, message) -> from.equals(machine.id()) && message instanceof WitnessRequest;
+        filter =
+                (from, _, message) ->
+                        from.equals(machine.id()) && message instanceof WitnessRequest;
         replaceDisk();
         assertThat(registeredDirectory()).isEqualTo(machine.directoryId().value());
         filter = (_, _, _) -> false;

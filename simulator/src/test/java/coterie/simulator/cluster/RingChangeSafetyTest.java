@@ -65,8 +65,10 @@ class RingChangeSafetyTest {
     private SafetyCheck check;
     private SplittableRandom random;
     private RingChange change;
+    private StrongLossOperator operator;
     private int writeCount;
     private boolean hasSkipped;
+    private boolean hasSwitchedBack;
 
     @Test
     void aRemovalIsNotSafeUntilTheReplicasAreRebuilt() {
@@ -86,6 +88,8 @@ class RingChangeSafetyTest {
     void aCancelledChangeIsSafeOnlyWithAllReplicas(Change kind) {
         run(3, kind, Course.CANCELLED_WHILE_COPYING);
         run(4, kind, Course.CANCELLED_AFTER_SWITCH);
+
+        assertThat(hasSwitchedBack).isTrue();
     }
 
     @Test
@@ -118,7 +122,8 @@ class RingChangeSafetyTest {
     private void run(long seed, Change kind, Course course) {
         start(seed, kind, course);
         Epoch before = membership().epoch();
-        check.interceptor.dropFilter = (_, message) -> message instanceof RepairRequest.FetchRecords;
+        check.interceptor.dropFilter =
+                (_, message) -> message instanceof RepairRequest.FetchRecords;
         begin(kind);
         // At first without writes, whose hints would hide a wrong verdict.
         checkForAWhile();
@@ -145,6 +150,7 @@ class RingChangeSafetyTest {
         checkUntil(() -> membership().pendingDrops().isEmpty());
         check.awaitSafe();
 
+        assertThat(operator.violations()).isEmpty();
         assertThat(checkedEpochs)
                 .as("the checked epochs")
                 .hasSize((int) (membership().epoch().value() - before.value()) + 1);
@@ -154,11 +160,13 @@ class RingChangeSafetyTest {
         random = new SplittableRandom(seed);
         Scenario scenario = Scenario.forScript(seed, 0, 0, PlantedFault.NONE);
         boolean hasRegions = kind == Change.LEAVE_REGION || kind == Change.REMOVE_REGION;
-        int members = course == Course.CONTINUED_WITHOUT ? 10 : random.nextInt(5, 7);
+        // Some seeds have five replicas of strong keys, and up to two members depart.
+        int members = course == Course.CONTINUED_WITHOUT ? 10 : random.nextInt(7, 9);
         check =
                 hasRegions
-                        ? new SafetyCheck(scenario, 2, true)
+                        ? new SafetyCheck(2, true)
                         : new SafetyCheck(scenario.withSize(members, 1), 1, true);
+        operator = new StrongLossOperator(check.cluster, () -> {});
         for (int i = 0; i < KEYS; i++) {
             write();
         }
@@ -283,7 +291,8 @@ class RingChangeSafetyTest {
 
     /** Continues until earlier writes no longer count as in flight. */
     private void checkForAWhile() {
-        long endNanos = check.cluster.scheduler().now() + 2 * Lag.IN_FLIGHT_MILLIS * Scenario.MILLIS;
+        long endNanos =
+                check.cluster.scheduler().now() + 2 * Lag.IN_FLIGHT_MILLIS * Scenario.MILLIS;
         checkUntil(() -> check.cluster.scheduler().now() > endNanos);
     }
 
@@ -291,11 +300,17 @@ class RingChangeSafetyTest {
         long deadline = check.cluster.scheduler().now() + TIMEOUT_NANOS;
         do {
             Epoch epoch = membership().epoch();
-            for (long millis = 0; millis < POLL_MILLIS && epoch.equals(membership().epoch()); millis++) {
+            for (long millis = 0;
+                    millis < POLL_MILLIS && epoch.equals(membership().epoch());
+                    millis++) {
                 check.advanceMillis(1);
             }
             checkedEpochs.add(membership().epoch());
+            PendingRingChange pending = membership().pendingChange();
+            hasSwitchedBack |= pending != null && pending.isCancelled();
             ClusterSafety safety = check.check();
+            // Two dead members are a majority of some strong keys. The third replica has them all.
+            operator.tick();
             assertThat(check.cluster.scheduler().now())
                     .as("%s in %s", safety.findings(), membership().pendingChange())
                     .isLessThan(deadline);

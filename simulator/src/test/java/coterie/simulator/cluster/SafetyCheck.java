@@ -38,8 +38,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster that records its acknowledged writes. Whenever the verdict is safe, they must be on
- * the disks of all their replicas. Periodic repair is too rare to help.
+ * A cluster that records its acknowledged writes. Whenever the verdict is safe, they must be on the
+ * disks of all their replicas. Periodic repair is too rare to help.
  */
 final class SafetyCheck extends TwoRegions {
 
@@ -100,7 +100,8 @@ final class SafetyCheck extends TwoRegions {
         sendOrdinary(machine, name, null, _ -> {});
     }
 
-    private void sendOrdinary(Machine machine, String name, @Nullable Integer n, Consumer<Object> listener) {
+    private void sendOrdinary(
+            Machine machine, String name, @Nullable Integer n, Consumer<Object> listener) {
         PutRequest put =
                 new PutRequest(
                         key(name),
@@ -110,12 +111,17 @@ final class SafetyCheck extends TwoRegions {
                         ReplicaCount.Symbolic.ONE,
                         Quorum.Kind.SLOPPY,
                         WRITE_TIMEOUT_NANOS);
-        node(machine).ordinaryKeys().put(put, outcome -> {
-            if (outcome instanceof WriteOutcome.Written && !Objects.equals(n, 1)) {
-                writes.add(new Written(key(name), false, cluster.scheduler().now()));
-            }
-            listener.accept(outcome);
-        });
+        node(machine)
+                .ordinaryKeys()
+                .put(
+                        put,
+                        outcome -> {
+                            if (outcome instanceof WriteOutcome.Written && !Objects.equals(n, 1)) {
+                                writes.add(
+                                        new Written(key(name), false, cluster.scheduler().now()));
+                            }
+                            listener.accept(outcome);
+                        });
     }
 
     void writeStrong(Machine machine, String name) {
@@ -135,12 +141,16 @@ final class SafetyCheck extends TwoRegions {
                         new StrongRequest.Change(Condition.Always.ALWAYS, value),
                         null,
                         WRITE_TIMEOUT_NANOS);
-        node(machine).strongKeys().execute(request, outcome -> {
-            if (outcome instanceof StrongOutcome.Changed) {
-                writes.add(new Written(key(name), true, cluster.scheduler().now()));
-            }
-            listener.accept(outcome);
-        });
+        node(machine)
+                .strongKeys()
+                .execute(
+                        request,
+                        outcome -> {
+                            if (outcome instanceof StrongOutcome.Changed) {
+                                writes.add(new Written(key(name), true, cluster.scheduler().now()));
+                            }
+                            listener.accept(outcome);
+                        });
     }
 
     /** Destroys a node's disks, and forgives the loss of the writes that only they held. */
@@ -173,7 +183,8 @@ final class SafetyCheck extends TwoRegions {
                         .distinct()
                         .sorted(Comparator.comparing(view -> view.membership().epoch()))
                         .toList();
-        List<ClusterSafety> assessments = views.stream().map(view -> assess(view, reports)).toList();
+        List<ClusterSafety> assessments =
+                views.stream().map(view -> assess(view, reports)).toList();
         for (int i = 0; i < views.size(); i++) {
             if (assessments.get(i).verdict() == Verdict.SAFE) {
                 ClusterMetadata view = views.get(i);
@@ -186,26 +197,37 @@ final class SafetyCheck extends TwoRegions {
     }
 
     /** As in a real node, a member that is being removed is not asked. */
-    private static ClusterSafety assess(ClusterMetadata view, Map<NodeId, SimulatedReport> reports) {
+    private static ClusterSafety assess(
+            ClusterMetadata view, Map<NodeId, SimulatedReport> reports) {
         SortedMap<NodeId, ClusterSafety.Response> responses = new TreeMap<>();
-        view.membership().states().forEach((member, memberState) -> {
-            SimulatedReport report = reports.get(member);
-            ReplicaState state = report == null ? ReplicaState.UNREACHABLE : ReplicaState.OK;
-            if (memberState != MemberState.REMOVED) {
-                responses.put(member, new ClusterSafety.Response(state, report, Health.HEALTHY));
-            }
-        });
-        return new ClusterSafety(view.membership(), ClusterSafety.replicaCountsInUse(view), responses);
+        view.membership()
+                .states()
+                .forEach((member, memberState) -> {
+                    SimulatedReport report = reports.get(member);
+                    ReplicaState state =
+                            report == null ? ReplicaState.UNREACHABLE : ReplicaState.OK;
+                    if (memberState != MemberState.REMOVED) {
+                        responses.put(
+                                member, new ClusterSafety.Response(state, report, Health.HEALTHY));
+                    }
+                });
+        return new ClusterSafety(
+                view.membership(), ClusterSafety.replicaCountsInUse(view), responses);
     }
 
     private void requireCopies(Written write, ClusterMetadata view) {
         int n = write.isStrong ? view.strong().replicaCount() : view.bucket(BUCKET).n();
         PartitionId partition = cluster.partitioner().of(write.key);
         // Only ordinary keys have n replicas in each region.
-        List<NodeId> replicas = write.isStrong ? cluster.ring().preferenceList(partition, n).primaries() : cluster.ring().replicas(partition).nodes(n);
+        List<NodeId> replicas =
+                write.isStrong
+                        ? cluster.ring().preferenceList(partition, n).primaries()
+                        : cluster.ring().replicas(partition).nodes(n);
         for (NodeId replica : replicas) {
             assertThat(n == 1 || holds(cluster.machine(replica), write))
-                    .as("%s %s on %s at epoch %s", write, VIOLATION, replica, view.membership().epoch())
+                    .as(
+                            "%s %s on %s at epoch %s",
+                            write, VIOLATION, replica, view.membership().epoch())
                     .isTrue();
         }
     }
@@ -227,8 +249,11 @@ final class SafetyCheck extends TwoRegions {
     private SortedMap<NodeId, SimulatedReport> collectReports() {
         SortedMap<NodeId, SimulatedReport> reports = new TreeMap<>();
         List<SimulatedProcess> asked = cluster.processes();
-        asked.forEach(process -> requestReport(process, report -> reports.put(process.self(), report)));
-        for (int millis = 0; millis < REPORT_TIMEOUT_MILLIS && reports.size() < asked.size(); millis++) {
+        asked.forEach(
+                process -> requestReport(process, report -> reports.put(process.self(), report)));
+        for (int millis = 0;
+                millis < REPORT_TIMEOUT_MILLIS && reports.size() < asked.size();
+                millis++) {
             advanceMillis(1);
             // A member that has left exits without a response.
             asked = asked.stream().filter(cluster.processes()::contains).toList();
@@ -239,8 +264,18 @@ final class SafetyCheck extends TwoRegions {
     private void requestReport(SimulatedProcess process, Consumer<SimulatedReport> listener) {
         switch (omission) {
             case NONE -> SimulatedReport.request(process, listener);
-            case LAG -> process.node().repair().reportUncopied(uncopied -> listener.accept(SimulatedReport.of(process, LagReport.UNKNOWN, uncopied)));
-            case RAISED_N -> process.node().repair().reportLag(lag -> listener.accept(SimulatedReport.of(process, lag, Map.of())));
+            case LAG ->
+                    process.node()
+                            .repair()
+                            .reportUncopied(uncopied ->
+                                    listener.accept(
+                                            SimulatedReport.of(
+                                                    process, LagReport.UNKNOWN, uncopied)));
+            case RAISED_N ->
+                    process.node()
+                            .repair()
+                            .reportLag(lag ->
+                                    listener.accept(SimulatedReport.of(process, lag, Map.of())));
         }
     }
 }

@@ -117,7 +117,9 @@ final class StrongKeyWorkload {
     List<String> finish() {
         Set<Key> unread = new TreeSet<>(clients.keys());
         unread.addAll(TransactionWorkload.KEYS);
-        for (int tick = 0; tick < MAX_FINAL_TICKS && !(unread.isEmpty() && operator.isSettled()); tick++) {
+        for (int tick = 0;
+                tick < MAX_FINAL_TICKS && !(unread.isEmpty() && operator.isSettled());
+                tick++) {
             if (operator.isSettled()) {
                 read(unread);
             }

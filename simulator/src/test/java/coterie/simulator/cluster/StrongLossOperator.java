@@ -33,7 +33,7 @@ final class StrongLossOperator {
         nodesWithDataLoss.add(node);
     }
 
-    /** Must be called every {@link #TICK_NANOS} once the cluster is healing. */
+    /** Called periodically once failures have ended, usually every {@link #TICK_NANOS}. */
     void tick() {
         StrongStatus status = status();
         // RepairPhaseNemesis partitions the network after healing, and no key can be repaired
@@ -83,7 +83,10 @@ final class StrongLossOperator {
         return hasAcceptedLoss
                         && nodesWithDataLoss.size() < 2
                         && cluster.minPartitionOwnerCount() > 2
-                ? List.of("a loss had to be accepted, though only " + nodesWithDataLoss + " lost data")
+                ? List.of(
+                        "a loss had to be accepted, though only "
+                                + nodesWithDataLoss
+                                + " lost data")
                 : List.of();
     }
 }

@@ -62,7 +62,9 @@ abstract class TwoRegions {
     TwoRegions(Scenario base, int regionCount, HintSettings hints, RepairSettings repair) {
         cluster =
                 newCluster(
-                        base, regionCount, new Scenario.RepairConfig(hints, 16 << 20, repair, 1L << 30));
+                        base,
+                        regionCount,
+                        new Scenario.RepairConfig(hints, 16 << 20, repair, 1L << 30));
         interceptor = new ExpiryInterceptor(cluster, ExpiryFault.NONE);
         cluster.machines().forEach(Machine::start);
         cluster.scheduler().time().advanceMillis(20_000);
@@ -70,7 +72,8 @@ abstract class TwoRegions {
         east = machinesOf(EAST);
     }
 
-    private SimulatedCluster newCluster(Scenario base, int regionCount, Scenario.RepairConfig repair) {
+    private SimulatedCluster newCluster(
+            Scenario base, int regionCount, Scenario.RepairConfig repair) {
         Scenario scenario =
                 new Scenario(
                         base.seed(),
@@ -93,7 +96,7 @@ abstract class TwoRegions {
                         scenario.withRegions(regionCount),
                         new TracedScheduler(new TraceHash((_, _, _) -> {})),
                         new SplittableRandom(base.seed()),
- new NodeObserver() {
+                        new NodeObserver() {
                             @Override
                             public void onSent(NodeId from, NodeId to, Packet packet) {
                                 if (packet.name().equals("FoldTotals")) {
