@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import java.io.IOException;
@@ -12,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * have gained fields. Each entry is {@code [[method, path, body, headers], [status, body]]}. A
  * fifth field of the request is the number of the node that receives it. The section "always"
  * covers data that the release's backups also contain, and "after the backups" covers later writes.
- * "in the backups" covers what those writes replaced.
+ * "in the backups" covers what those writes replaced. In 0.9.0, the section "everywhere" instead
+ * maps the path of each read to {@code [status, body]}.
  */
 final class RecordedResponses {
 
@@ -94,6 +98,55 @@ final class RecordedResponses {
                 assertResponse(entry, VERSION_FIELDS);
             }
         }
+    }
+
+    void assertReadsMatch() {
+        assertReadsMatch(CONTEXT_FIELD);
+    }
+
+    void assertReadsMatchExceptVersions() {
+        assertReadsMatch(VERSION_FIELDS);
+    }
+
+    private void assertReadsMatch(Set<String> ignored) {
+        assertThat(entries("everywhere")).isNotEmpty();
+        entries("everywhere")
+                .forEachEntry((path, response) -> {
+                    ArrayNode entry = JsonNodeFactory.instance.arrayNode();
+                    entry.addArray().add("GET").add(path).addNull().addObject();
+                    assertResponse(entry.add(response), ignored);
+                });
+    }
+
+    /** Requires the data of 0.9.0, as the next two methods do. */
+    void assertBucketPropertiesAreKept() {
+        assertThat(get("/v1/buckets/tuned", Map.of()).path("r")).hasToString("1");
+        assertThat(get("/v1/buckets/exact", Map.of()).path("quorum").asText()).isEqualTo("strict");
+        assertThat(get("/v1/buckets/latest", Map.of()).path("conflict").asText())
+                .isEqualTo("last-write-wins");
+    }
+
+    void assertHintedWritesAreKept() {
+        assertThat(entries("hinted"))
+                .isNotEmpty()
+                .allSatisfy(path -> assertValue(path.asText(), Map.of("Coterie-R", "all"), "hinted"));
+    }
+
+    /** The feed's cursor expires 90 days after it was recorded. */
+    void assertContextAndCursorWork() {
+        String path = "/v1/kv/plain/edited";
+        String context = entries("context").asText();
+        Map<String, String> headers =
+                Map.of("Coterie-Context", context, "Coterie-R", "all", "Coterie-W", "all");
+        call(1, "PUT", path, headers, "\"new\"").requireSuccess();
+        assertValue(path, Map.of(), "new");
+        if (Instant.now().getEpochSecond() < entries("cursor expires").asLong()) {
+            assertThat(liveKeysInFeed("exact", entries("cursor").asText())).contains("later");
+        }
+    }
+
+    private void assertValue(String path, Map<String, String> headers, String value) {
+        assertThat(get(path, headers).textValue()).as(path).isEqualTo(value);
     }
 
     /** Requires the data of 0.3.0. */
@@ -324,13 +377,17 @@ final class RecordedResponses {
     }
 
     private void assertChangeFeedListsLiveKeys() {
+        assertThat(liveKeysInFeed("carts", "start")).containsOnly("ann", "bob");
+    }
+
+    private Set<String> liveKeysInFeed(String bucket, String since) {
+        String feed = "/v1/changes/" + bucket + "?wait=1s&since=";
         Set<String> live = new HashSet<>();
-        AtomicReference<String> cursor = new AtomicReference<>("start");
+        AtomicReference<String> cursor = new AtomicReference<>(since);
         await(
                 "the feed has caught up",
                 () -> {
-                    JsonNode page =
-                            get("/v1/changes/carts?wait=1s&since=" + cursor.get(), Map.of());
+                    JsonNode page = get(feed + cursor.get(), Map.of());
                     page.required("events")
                             .valueStream()
                             .filter(event -> !event.path("deleted").asBoolean())
@@ -338,7 +395,7 @@ final class RecordedResponses {
                     cursor.set(page.required("cursor").asText());
                     return page.required("caughtUp").asBoolean();
                 });
-        assertThat(live).containsOnly("ann", "bob");
+        return live;
     }
 
     private void assertResponse(JsonNode entry, Set<String> ignored) {

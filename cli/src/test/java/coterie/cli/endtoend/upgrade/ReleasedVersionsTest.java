@@ -300,10 +300,50 @@ class ReleasedVersionsTest {
 
     /** In addition, the directories record when they were last current, and what was purged. */
     @Test
+    @Tag("ci")
     void dataDirectoriesOfVersion080OpenWithAllData() throws Exception {
         unpack("0.8.0");
 
         assertChangesFinishWithAllData(startAsAdmin("data"));
+    }
+
+    /**
+     * Five nodes were killed, n4 and n5 first. Some acknowledged writes are therefore on one
+     * primary, and otherwise in hints.
+     */
+    @Test
+    void dataDirectoriesOfVersion090OpenWithAllData() throws Exception {
+        unpack("0.9.0");
+        RecordedResponses responses =
+                new RecordedResponses(
+                        dir, start("data", 5, 1, NodeUnderTest.freePorts(5).getFirst()));
+
+        responses.awaitSafe();
+        responses.assertReadsMatch();
+        responses.assertBucketPropertiesAreKept();
+        responses.assertHintedWritesAreKept();
+        responses.assertContextAndCursorWork();
+    }
+
+    @ParameterizedTest
+    @Tag("ci")
+    @CsvSource({"restore-all, backup", "import-all, dump"})
+    void backupAndExportOfVersion090AreLoadedCompletely(String command, String source)
+            throws Exception {
+        unpack("0.9.0");
+        List<String> urls = start("loaded");
+        List<String> arguments =
+                new ArrayList<>(List.of(command, dir + "/" + source, "--url", urls.getFirst()));
+        if (command.equals("restore-all")) {
+            arguments.add("--work=" + dir.resolve("progress"));
+        }
+
+        CliResult.run(arguments.toArray(String[]::new)).assertSuccess();
+
+        RecordedResponses responses = new RecordedResponses(dir, urls);
+        responses.awaitSafe();
+        responses.assertReadsMatchExceptVersions();
+        responses.assertBucketPropertiesAreKept();
     }
 
     private static void assertChangesFinishWithAllData(RecordedResponses responses) {
