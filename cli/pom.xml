@@ -190,11 +190,6 @@
                     <scope>test</scope>
                 </dependency>
                 <dependency>
-                    <groupId>org.junit.platform</groupId>
-                    <artifactId>junit-platform-launcher</artifactId>
-                    <scope>test</scope>
-                </dependency>
-                <dependency>
                     <groupId>io.netty</groupId>
                     <artifactId>netty-pkitesting</artifactId>
                     <scope>test</scope>

@@ -40,7 +40,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # Released versions are built from the history.
+          # The long tests take released versions from the history.
           fetch-depth: 0
       # The checkout belongs to the runner's user, and tests run Git as root.
       - run: git config --system --add safe.directory '*'

@@ -18,12 +18,10 @@ record ClientShell(Path directory, Map<String, String> variables) {
     static final String PYTHON =
             Objects.requireNonNullElse(System.getenv("PYTHON"), "/usr/bin/python3");
 
-    /**
-     * Installs the packages of the checkout {@code $RELEASE}, and copies this one's test programs.
-     */
+    /** Installs the clients' packages, and copies their test programs. */
     static final String INSTALL =
             """
-            "$RELEASE/clients/build" packages
+            "$CLIENTS/build" packages
             cp "$CLIENTS"/python/test/*.py "$CLIENTS"/typescript/test/*.ts .
             "$PYTHON" -m pip install --quiet --no-index --no-deps --target site packages/*.whl
             test -f site/coterie/py.typed
@@ -34,7 +32,7 @@ record ClientShell(Path directory, Map<String, String> variables) {
     private static final String FUNCTIONS =
             """
             tsc() {
-                tools=$RELEASE/clients/typescript/node_modules
+                tools=$CLIENTS/typescript/node_modules
                 "$tools/.bin/tsc" --strict --module nodenext --skipLibCheck \\
                     --typeRoots "$tools/@types" --types node "$@"
             }
@@ -53,7 +51,6 @@ record ClientShell(Path directory, Map<String, String> variables) {
                 new ProcessBuilder("bash", "-ec", FUNCTIONS + script).directory(directory.toFile());
         Map<String, String> environment = builder.environment();
         environment.put("CLIENTS", ROOT + "/clients");
-        environment.put("RELEASE", ROOT.toString());
         environment.put("JAVA", System.getProperty("java.home") + "/bin/java");
         environment.put("PYTHON", PYTHON);
         environment.put("PYTHONPATH", "site");

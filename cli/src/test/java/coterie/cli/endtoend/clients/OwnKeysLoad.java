@@ -11,7 +11,6 @@ import coterie.ring.await.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +25,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Runs {@link OwnKeys} and its Python and TypeScript versions against three nodes. */
-public final class OwnKeysLoad implements AutoCloseable {
+final class OwnKeysLoad implements AutoCloseable {
 
     /** Enough for a worker to give each fate to several keys. */
     private static final int KEYS_PER_STEP = 9;
@@ -42,12 +41,12 @@ public final class OwnKeysLoad implements AutoCloseable {
     private final Path directory;
     private final PartitionableCluster cluster;
     private final ApiClient api;
-    private final List<ClientShell> releases = new ArrayList<>();
+    private final ClientShell shell;
     private final Map<String, Process> programs = new TreeMap<>();
     private final Map<String, Queue<String>> keysByWorker = new ConcurrentHashMap<>();
 
-    /** Installs the clients of this build. */
-    public OwnKeysLoad(Path directory, PartitionableCluster cluster)
+    /** Installs the clients. */
+    OwnKeysLoad(Path directory, PartitionableCluster cluster)
             throws IOException, InterruptedException {
         this.directory = directory;
         this.cluster = cluster;
@@ -55,30 +54,22 @@ public final class OwnKeysLoad implements AutoCloseable {
                 cluster.client(0)
                         .withTimeout(Await.LIMIT)
                         .withHeader("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
-        install("current", ClientShell.ROOT, ArchivedClasses.CLASS_PATH);
-    }
-
-    /** Adds the clients of another checkout. */
-    public void install(String name, Path checkout, String classPath)
-            throws IOException, InterruptedException {
-        ClientShell shell =
+        this.shell =
                 new ClientShell(
-                        Files.createDirectory(directory.resolve(name)),
+                        Files.createDirectory(directory.resolve("clients")),
                         Map.of(
-                                "RELEASE",
-                                checkout.toString(),
                                 "CLASSPATH",
-                                classPath + ":" + System.getProperty("java.class.path")));
+                                ArchivedClasses.CLASS_PATH
+                                        + ":"
+                                        + System.getProperty("java.class.path")));
         shell.assumeToolsAreInstalled();
         shell.assertSucceeds(ClientShell.INSTALL + "tsc own-keys.ts");
-        releases.add(shell);
     }
 
-    public void start(int workersPerClient) throws IOException {
+    void start(int workersPerClient) throws IOException {
         String urls = String.join(",", cluster.url(0), cluster.url(1), cluster.url(2));
-        for (ClientShell shell : releases) {
             for (Map.Entry<String, String> command : COMMANDS.entrySet()) {
-                String name = command.getKey() + "-" + shell.directory().getFileName();
+                String name = command.getKey();
                 List<String> workers =
                         IntStream.range(0, workersPerClient).mapToObj(i -> name + "-" + i).toList();
                 workers.forEach(worker -> keysByWorker.put(worker, new ConcurrentLinkedQueue<>()));
@@ -96,7 +87,6 @@ public final class OwnKeysLoad implements AutoCloseable {
                 Thread.ofPlatform()
                         .daemon()
                         .start(() -> process.inputReader(UTF_8).lines().forEach(this::record));
-            }
         }
         awaitProgress();
     }
@@ -110,7 +100,7 @@ public final class OwnKeysLoad implements AutoCloseable {
     }
 
     /** Waits until each worker has finished more keys. Fails if any call has failed. */
-    public void awaitProgress() throws IOException {
+    void awaitProgress() throws IOException {
         Map<String, Integer> goals = new TreeMap<>();
         keysByWorker.forEach((worker, keys) -> goals.put(worker, keys.size() + KEYS_PER_STEP));
         Await.until(
@@ -130,7 +120,7 @@ public final class OwnKeysLoad implements AutoCloseable {
     }
 
     /** Ends the programs, and returns the stored values of each key that they have finished. */
-    public Map<String, List<String>> stop() throws IOException {
+    Map<String, List<String>> stop() throws IOException {
         awaitProgress();
         List<String> keys = keysByWorker.values().stream().flatMap(Queue::stream).toList();
         close();
@@ -139,7 +129,7 @@ public final class OwnKeysLoad implements AutoCloseable {
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
-    public static List<String> expectedValues(String key) {
+    static List<String> expectedValues(String key) {
         return key.endsWith("/deleted")
                 ? List.of()
                 : List.of(key.endsWith("/kept") ? "old" : "new");
