@@ -356,8 +356,6 @@ class AsyncKeys(ABC, Generic[T]):
                 if error.may_have_applied:
                     raise
         response = await self._send(write, {OVERWRITE: "true"}, False)
-        if OVERWRITE.lower() in response.headers.get("Coterie-Ignored", "").lower():
-            raise _partial_write()
         if _is_partial(response):
             # A node before 0.7.0 does not describe its read, so the client's read stands for it.
             self._check_partial(response.headers.get(PARTIAL_READ, read.shortfall), write.method == "DELETE")

@@ -356,7 +356,6 @@ export abstract class Keys<T> {
       if (!(error instanceof ConflictError) || error.mayHaveApplied) throw error;
     }
     const reply = await this.send(scope, write, { [OVERWRITE]: "true" }, false);
-    if (/overwrite/i.test(reply.headers["coterie-ignored"] ?? "")) throw partialWrite();
     // A node before 0.7.0 does not describe its read, so the client's read stands for it.
     const read = reply.headers[PARTIAL_READ] ?? shortfall;
     if (isMarkedPartial(reply) && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();

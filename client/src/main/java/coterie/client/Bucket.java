@@ -314,19 +314,11 @@ public final class Bucket<T> {
                 response -> {
                     String nodeRead = response.header("Coterie-Partial-Read");
                     String read = nodeRead == null ? clientRead : nodeRead;
-                    if (hasIgnoredOverwrite(response)
-                            || (response.isPartial() && !client.acceptsPartial(read, isDelete))) {
+                    if (response.isPartial() && !client.acceptsPartial(read, isDelete)) {
                         throw CoterieException.partial();
                     }
                     return response;
                 });
-    }
-
-    /** A node before 0.5.0 reports that it has ignored the header. */
-    private static boolean hasIgnoredOverwrite(Response response) {
-        return response.status() < 300
-                && response.header("Coterie-Ignored") != null
-                && response.header("Coterie-Siblings") == null;
     }
 
     /** Deletes exactly the values of a previous read or write. Concurrent values remain. */

@@ -28,7 +28,6 @@ final class OpenApi {
                     "content-length",
                     "transfer-encoding",
                     "coterie-health",
-                    "coterie-ignored",
                     "cross-origin-resource-policy",
                     "x-content-type-options",
                     "x-request-id");

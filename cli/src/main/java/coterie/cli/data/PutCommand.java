@@ -2,7 +2,6 @@ package coterie.cli.data;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
-import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
@@ -100,10 +99,6 @@ public final class PutCommand implements Subcommand {
                 api.request("PUT", keyParameters.path(api, space), headers, bytes())
                         .requireSuccess();
         expiry.requireApplied(response);
-        if (overwrite != null && overwrite && response.header("Coterie-Ignored") != null) {
-            throw new ProblemException(
-                    "failed: the node is too old for --overwrite, and has stored the value as a sibling");
-        }
         response.warnIfPartial();
         return 0;
     }

@@ -68,8 +68,7 @@ public final class HttpEdge {
 
     /**
      * @param vertx whose event loops serve the requests
-     * @param headers the {@code Coterie-} headers that the routes read; others are reported as
-     *     unknown
+     * @param headers the {@code Coterie-} headers that the routes read; others are rejected
      * @param spans where traces go, or null
      */
     public HttpEdge(
@@ -90,13 +89,13 @@ public final class HttpEdge {
                         meter,
                         new UsageMeter(cluster),
                         cluster,
-                        spans,
-                        new UnknownHeaders(headers));
+                        spans);
         this.clientQuotas = new ClientQuotas(limits, maxValueBytes, meters);
         RequestFilter filter =
                 new RequestFilter(
                         new BrowserGuard(access.localHostsOnly()),
-                        new Authentication(vertx, cluster, access.rootTokens(), meters));
+                        new Authentication(vertx, cluster, access.rootTokens(), meters),
+ new UnknownHeaders(headers));
         this.routes = new RouterBuilder(vertx, sinks, filter);
     }
 

@@ -5,10 +5,27 @@ import coterie.replication.membership.metadata.Grant;
 import io.vertx.core.http.HttpServerResponse;
 
 /**
- * The checks that every request passes before its endpoint: origin, resource limits, authentication
+ * The checks that every request passes before its endpoint: origin, header names, resource limits, authentication
  * and authorization.
  */
-public record RequestFilter(BrowserGuard browserGuard, Authentication authentication) {
+public final class RequestFilter {
+
+    private final BrowserGuard browserGuard;
+    private final Authentication authentication;
+    private final UnknownHeaders unknownHeaders;
+
+    RequestFilter(
+            BrowserGuard browserGuard,
+            Authentication authentication,
+            UnknownHeaders unknownHeaders) {
+        this.browserGuard = browserGuard;
+        this.authentication = authentication;
+        this.unknownHeaders = unknownHeaders;
+    }
+
+    public Authentication authentication() {
+        return authentication;
+    }
 
     void receive(HttpExchange exchange, RouterBuilder.Endpoint endpoint) {
         HttpServerResponse response = exchange.request().response();
@@ -25,6 +42,7 @@ public record RequestFilter(BrowserGuard browserGuard, Authentication authentica
         if (rejection != null) {
             exchange.framing().setConnectionClose();
         }
+        unknownHeaders.reject(exchange.headers());
         if (exchange.telemetry().operation().requiredRole() == ApiOperation.RequiredRole.NONE) {
             endpoint.serve(exchange, target);
             return;

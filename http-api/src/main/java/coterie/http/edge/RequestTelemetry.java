@@ -46,8 +46,7 @@ public final class RequestTelemetry {
             RequestMeter meter,
             UsageMeter usage,
             ClusterView cluster,
-            @Nullable Spans spans,
-            UnknownHeaders unknownHeaders) {}
+            @Nullable Spans spans) {}
 
     private final Sinks sinks;
     private final HttpServerRequest request;
@@ -189,11 +188,10 @@ public final class RequestTelemetry {
     }
 
     /**
-     * Adds the diagnostic headers: ignored headers, the requested explanation, and the request id
+     * Adds the diagnostic headers: the node's health, the requested explanation, and the request id
      * if the client sent one or it appears in a log or trace.
      */
     void addResponseHeaders(int status, MultiMap headers) {
-        sinks.unknownHeaders().report(request.headers(), headers);
         Health health = sinks.cluster().healthOf(sinks.cluster().self());
         if (health != Health.HEALTHY) {
             headers.set("Coterie-Health", Json.enumLabel(health));

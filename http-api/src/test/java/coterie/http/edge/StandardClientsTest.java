@@ -3,24 +3,16 @@ package coterie.http.edge;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
-import coterie.manual.ManualPage;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.strong.register.Version;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Isolated;
-import org.slf4j.LoggerFactory;
 
 /** Requests as HTTP libraries, browsers and proxies send them. */
-@Isolated("reads a shared logger")
 class StandardClientsTest {
 
     private final FakeStrongKeys strong = new FakeStrongKeys();
@@ -57,68 +49,6 @@ class StandardClientsTest {
                     .containsEntry("x-content-type-options", "nosniff")
                     .containsEntry("cross-origin-resource-policy", "same-origin");
         }
-    }
-
-    @Test
-    void aMisspeltHeaderIsNamedInEveryResponseAndLoggedOnce() {
-        List<ILoggingEvent> log =
-                captureLog(() -> {
-                    RawClient.Response put = api.put("/v1/kv/b/k", "x", "Coterie-Qourum: strict");
-                    assertThat(put.status()).isEqualTo(204);
-                    assertThat(put.header("Coterie-Ignored")).isEqualTo("Coterie-Qourum");
-                    assertThat(reportedIgnoredHeaders("coterie-qourum: strict"))
-                            .isEqualTo("coterie-qourum");
-                });
-        assertThat(log).singleElement().asString().contains("'coterie-qourum'", "'coterie-quorum'");
-        assertThat(
-                        reportedIgnoredHeaders(
-                                "Coterie_R: 1", "X-Coterie-R: 1", "X-Other: 1", "coterie-r: 1"))
-                .isEqualTo("Coterie_R, X-Coterie-R");
-    }
-
-    @Test
-    void noDocumentedRequestHeaderIsReportedAsUnknown() {
-        String[] documented =
-                ManualPage.named("http-api").rows("## Request headers").stream()
-                        .flatMap(row -> ManualPage.codeSpans(row.getFirst()).stream())
-                        .filter(name -> name.startsWith("Coterie-"))
-                        .map(name -> name + ": 1")
-                        .toArray(String[]::new);
-        assertThat(documented).isNotEmpty();
-        assertThat(api.request("GET", "/v1/node", documented).header("Coterie-Ignored")).isNull();
-    }
-
-    @Test
-    void reportingOfUnknownHeadersIsBoundedInResponseAndLog() {
-        String[] unknownHeaders =
-                IntStream.range(0, UnknownHeaders.MAX_LOGGED + 1)
-                        .mapToObj(i -> "Coterie-" + i + "x".repeat(100) + ": 1")
-                        .toArray(String[]::new);
-        List<ILoggingEvent> log =
-                captureLog(() -> {
-                    assertThat(reportedIgnoredHeaders(unknownHeaders).split(", "))
-                            .hasSize(UnknownHeaders.MAX_REPORTED)
-                            .allMatch(name -> name.length() == UnknownHeaders.MAX_NAME_LENGTH);
-                    List.of(unknownHeaders).forEach(this::reportedIgnoredHeaders);
-                });
-        assertThat(log).hasSize(UnknownHeaders.MAX_LOGGED);
-    }
-
-    private String reportedIgnoredHeaders(String... headers) {
-        return api.request("GET", "/v1/kv/b/missing", headers).requiredHeader("Coterie-Ignored");
-    }
-
-    private static List<ILoggingEvent> captureLog(Runnable requests) {
-        Logger logger = (Logger) LoggerFactory.getLogger(UnknownHeaders.class);
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.start();
-        logger.addAppender(lines);
-        try {
-            requests.run();
-        } finally {
-            logger.detachAppender(lines);
-        }
-        return lines.list;
     }
 
     @Test

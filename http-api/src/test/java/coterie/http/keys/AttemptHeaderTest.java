@@ -28,7 +28,6 @@ class AttemptHeaderTest {
 
         assertThat(response.status()).isEqualTo(409);
         assertThat(response.json().get("type").asText()).endsWith("conflict");
-        assertThat(response.header("Coterie-Ignored")).isNull();
         assertThat(api.store.puts)
                 .extracting(put -> put.options().attempt())
                 .containsExactly(new Attempt(0x9f3c61d2a07b5e48L, 12));

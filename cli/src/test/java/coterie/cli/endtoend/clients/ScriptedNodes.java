@@ -214,7 +214,6 @@ final class ScriptedNodes {
     private void play(String response, String node, HttpServerRequest request) {
         switch (response) {
             case "ok" -> succeed(request);
-            case "ignored" -> request.response().putHeader("Coterie-Ignored", "coterie-attempt");
             case "grant" ->
                     grantLock(
                             request, new JsonObject(requests.getLast().body()).getString("owner"));

@@ -178,7 +178,6 @@ class ProxiesTest {
                                         + HexFormat.of().toHexDigits(ids.nextLong())
                                         + ".2");
                 assertThat(written.statusCode()).as(written.body()).isEqualTo(204);
-                assertThat(written.headers().firstValue("Coterie-Ignored")).isEmpty();
             }
             assertThat(send("GET", documented.url() + path, "").body()).isEqualTo("1000");
             assertThat(send("GET", typical.url() + path, "").body()).isEqualTo("1000");
