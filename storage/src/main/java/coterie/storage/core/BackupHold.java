@@ -15,8 +15,11 @@ public interface BackupHold {
     /** The number of shards whose files grow on the same disk during the backup. */
     int shardCount();
 
-    /** Whether {@link #onOutOfSpace} can still abort the backup. */
+    /** Whether {@link #onOutOfSpace} can abort the backup now. */
     boolean givesWay();
+
+    /** Reports that the shard has space for ordinary writes, so any earlier shortage has ended. */
+    void onWritesFit();
 
     /**
      * Reports that the shard is short of space, and blocks while the backup is aborted.

@@ -77,6 +77,14 @@ final class DiskSpaceGuard {
         }
     }
 
+    /** Lets a running backup give way again, because an ordinary write has found space. */
+    void onWritesFit() {
+        BackupHold backup = tables.backupHold();
+        if (backup != null) {
+            backup.onWritesFit();
+        }
+    }
+
     /**
      * Whether a backup is running, and this unflushed data must be flushed to see if more fits.
      * Each flush costs pages, so that is put off if the backup can give way during a later one.

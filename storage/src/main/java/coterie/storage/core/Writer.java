@@ -193,6 +193,9 @@ public final class Writer {
         if (!canWrite && groupCommit.shrinkLog()) {
             canWrite = hasSpaceFor(bytes);
         }
+        if (canWrite && bytes > deleteBytes) {
+            diskSpace.onWritesFit();
+        }
         return new Applier.SpaceAvailable(
                 canWrite,
                 canWrite || (deleteBytes > 0 && diskSpace.makeSpaceForDeletes(deleteBytes)));

@@ -50,6 +50,10 @@ public final class DirectorySnapshot implements AutoCloseable {
 
     private final int shardCount;
     private volatile boolean givesWay;
+
+    /** Whether writes are being rejected that would not fit without this snapshot either. */
+    private volatile boolean isFullRegardless;
+
     private volatile @Nullable Abort lackOfSpace;
 
     private DirectorySnapshot(int shardCount) {
@@ -177,19 +181,19 @@ public final class DirectorySnapshot implements AutoCloseable {
 
     /**
      * Gives way as soon as closing would free what the writes need. If a shard is full before that,
-     * it is full without this snapshot. That decision stands, although later deletes add held
-     * pages.
+     * it is full without this snapshot. That decision stands until a write fits again, although
+     * deletes add held pages meanwhile.
      */
     private synchronized boolean decideToGiveWay(
             Hold hold, BackupHold.Limit limit, long requiredBytes, boolean isFull) {
-        if (givesWay && lackOfSpace == null) {
+        if (hold.givesWay() && lackOfSpace == null) {
             boolean isDisk = limit == BackupHold.Limit.DISK;
             long heldBytes =
                     isDisk ? holds.stream().mapToLong(Hold::heldBytes).sum() : hold.heldBytes;
             if (heldBytes >= requiredBytes) {
                 lackOfSpace = isDisk ? Abort.DISK_FULL : Abort.MAP_FULL;
             } else if (isFull) {
-                givesWay = false;
+                isFullRegardless = true;
             }
         }
         return lackOfSpace != null;
@@ -226,7 +230,12 @@ public final class DirectorySnapshot implements AutoCloseable {
 
         @Override
         public boolean givesWay() {
-            return givesWay;
+            return givesWay && !isFullRegardless;
+        }
+
+        @Override
+        public void onWritesFit() {
+            isFullRegardless = false;
         }
 
         @Override

@@ -5,6 +5,7 @@ import static coterie.storage.lmdb.RunningBackup.overwriteMebibytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.storage.version.Content;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
@@ -110,6 +111,21 @@ class DirectorySnapshotTest {
                 assertThat(backup.abort()).isNull();
             }
             overwriteMebibytes(store, 1);
+        }
+    }
+
+    @Test
+    void backupGivesWayAgainOnceWritesFitAfterAShortage(@TempDir Path path) throws IOException {
+        try (LmdbTestStore store = openWithMapLimit(path);
+                RunningBackup backup = new RunningBackup(true, store)) {
+            Content tooLarge = new Content("a/b", new byte[4 << 20]);
+            assertThat(store.update(LmdbTestStore.key("large"), LmdbTestStore.replace(tooLarge)))
+                    .isEqualTo(FULL);
+            assertThat(backup.abort()).isNull();
+
+            overwriteMebibytes(store, 19);
+
+            assertThat(backup.abort()).isEqualTo(Abort.MAP_FULL);
         }
     }
 
