@@ -74,8 +74,11 @@ final class BatchOperation {
                     return run(
                             keys,
                             i ->
-                                    call.scope()
-                                            .readItem(keys.get(i))
+                                    call.store()
+                                            .read(
+                                                    call.scope(),
+                                                    tables.apply(actions.get(i).tableName()),
+                                                    keys.get(i))
                                             .thenAccept(stored ->
                                                     addItem(actions.get(i), stored.item())),
                             DynamoException.class::isInstance,

@@ -15,7 +15,8 @@ final class ItemOperations {
     static CompletableFuture<ObjectNode> get(Invocation call) {
         ReadAction action = ReadAction.parse(call.request());
         return call.authorizeAndLoadTable(Role.READ)
-                .thenCompose(table -> call.scope().readItem(call.prepare(action, table)))
+                .thenCompose(table ->
+                        call.store().read(call.scope(), table, call.prepare(action, table)))
                 .thenApply(stored -> {
                     CapacityUsage usage = new CapacityUsage(call.request());
                     usage.recordRead(

@@ -28,13 +28,19 @@ final class TransactionOperations {
                         .toList();
         return call.authorizeAndLoadTables(Role.READ, actions.stream().map(ReadAction::tableName))
                 .thenCompose(tables ->
-                        ItemTransaction.read(
-                                call.scope(),
-                                mapOrCancel(
-                                        actions,
-                                        action ->
-                                                call.prepare(
-                                                        action, tables.apply(action.tableName())))))
+                        call.store()
+                                .snapshot(
+                                        call.scope(),
+                                        actions.stream()
+                                                .map(ReadAction::tableName)
+                                                .map(tables)
+                                                .toList(),
+                                        mapOrCancel(
+                                                actions,
+                                                action ->
+                                                        call.prepare(
+                                                                action,
+                                                                tables.apply(action.tableName())))))
                 .thenApply(items -> {
                     CapacityUsage usage = new CapacityUsage(call.request());
                     ObjectNode response = DynamoJson.object();

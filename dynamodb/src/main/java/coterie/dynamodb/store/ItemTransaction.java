@@ -8,7 +8,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import coterie.dynamodb.table.StorageKeys;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
-import coterie.dynamodb.value.Item;
 import coterie.replication.api.Failure;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome.Found;
@@ -40,6 +39,7 @@ public final class ItemTransaction {
 
     private final Scope scope;
     private final EntryCollector collector;
+    private final ItemRepair repair;
     private final List<Mutation> mutations;
     private final List<Key> itemKeys;
     private final @Nullable IdempotencyToken token;
@@ -73,10 +73,12 @@ public final class ItemTransaction {
     ItemTransaction(
             Scope scope,
             EntryCollector collector,
+            ItemRepair repair,
             List<Mutation> mutations,
             @Nullable IdempotencyToken token) {
         this.scope = scope;
         this.collector = collector;
+        this.repair = repair;
         this.mutations = mutations;
         this.itemKeys = mutations.stream().map(Mutation::key).toList();
         this.token = token;
@@ -84,10 +86,8 @@ public final class ItemTransaction {
     }
 
     /** Reads the items at one instant. */
-    public static CompletableFuture<List<Item>> read(Scope scope, List<Key> keys) {
-        return snapshot(scope, keys, null)
-                .thenApply(found ->
-                        decode(scope, keys, found).stream().map(StoredItem::item).toList());
+    static CompletableFuture<List<StoredItem>> read(Scope scope, List<Key> keys) {
+        return snapshot(scope, keys, null).thenApply(found -> decode(scope, keys, found));
     }
 
     private static List<Key> allKeys(List<Key> items, @Nullable IdempotencyToken token) {
@@ -156,11 +156,19 @@ public final class ItemTransaction {
     private CompletableFuture<Result> attempt(boolean isSnapshot) {
         scope.reduceReservationTo(requestBytes);
         return (isSnapshot ? snapshot(scope, itemKeys, token) : readEach())
-                .thenCompose(found -> evaluateAndCommit(found, isSnapshot));
+                .thenCompose(found -> {
+                    // A repair changes the item's version, so the commit fails and is retried.
+                    List<StoredItem> stored = decode(scope, itemKeys, found);
+                    return repair.repair(
+                                    mutations.stream().map(Mutation::table).toList(),
+                                    itemKeys,
+                                    stored)
+                            .thenCompose(_ -> evaluateAndCommit(found, stored, isSnapshot));
+                });
     }
 
-    private CompletableFuture<Result> evaluateAndCommit(Map<Key, Found> found, boolean isSnapshot) {
-        List<StoredItem> stored = decode(scope, itemKeys, found);
+    private CompletableFuture<Result> evaluateAndCommit(
+            Map<Key, Found> found, List<StoredItem> stored, boolean isSnapshot) {
         if (isDuplicateRequest(found)) {
             return completedFuture(
                     new Result(

@@ -143,7 +143,8 @@ final class ItemWriter {
             Scope scope, Table table, StoredItem old, List<Waiter> batch) {
         List<Runnable> responses = new ArrayList<>();
         Item item = old.item();
-        boolean isChanged = false;
+        // A failed condition reveals the item too, so it must be repaired; see ItemRepair.
+        boolean needsWrite = WritePlan.isOutdated(loop.node, table, old);
         long heapBytes = 0;
         for (Waiter waiter : batch) {
             try {
@@ -151,7 +152,7 @@ final class ItemWriter {
                         new Mutation.Result(item, waiter.mutation().function().apply(item));
                 responses.add(() -> waiter.result().complete(result));
                 item = result.after();
-                isChanged = true;
+                needsWrite = true;
             } catch (DynamoException rejected) {
                 responses.add(() -> waiter.result().completeExceptionally(rejected));
             }
@@ -162,7 +163,7 @@ final class ItemWriter {
         }
         scope.addReservedBytes(old.item().heapBytes() + heapBytes);
         CompletableFuture<Boolean> written =
-                isChanged
+                needsWrite
                         ? new WritePlan(loop, table, batch.getFirst().mutation().key(), old, item)
                                 .execute(scope, collector)
                         : completedFuture(true);

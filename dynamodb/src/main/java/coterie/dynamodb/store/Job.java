@@ -16,6 +16,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /**
  * A background scan over all keys of a table or index, with its progress. It is stored as JSON.
@@ -24,8 +25,15 @@ import java.util.Objects;
  * @param isDrop true to delete the keys; false to backfill the items' index entries and expiry
  *     times
  * @param revision the revision of the table description that started the job
+ * @param isSecondPass whether a backfill has been through all items once; see {@link ItemRepair}
  */
-record Job(long id, String table, boolean isDrop, long revision, KeyRange remainingRange) {
+record Job(
+        long id,
+        String table,
+        boolean isDrop,
+        long revision,
+        boolean isSecondPass,
+        KeyRange remainingRange) {
     /** The prefix of all jobs' keys. */
     static final Key KEY_PREFIX =
             Key.of(Key.INTERNAL_BUCKET_PREFIX + "jobs@", "all/".getBytes(US_ASCII));
@@ -54,15 +62,18 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange remain
     }
 
     private static Job create(long id, Table table, boolean isDrop) {
-        return new Job(
-                id,
-                table.name(),
-                isDrop,
-                table.revision(),
-                RangePages.partitionRange(StorageKeys.bucket(id), 0, null));
+        return new Job(id, table.name(), isDrop, table.revision(), false, allKeys(id));
+    }
+
+    private static KeyRange allKeys(long id) {
+        return RangePages.partitionRange(StorageKeys.bucket(id), 0, null);
     }
 
     Key key() {
+        return keyOf(id);
+    }
+
+    static Key keyOf(long id) {
         return Key.of(
                 KEY_PREFIX.bucket(), ("all/" + HexFormat.of().toHexDigits(id)).getBytes(US_ASCII));
     }
@@ -76,7 +87,14 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange remain
     }
 
     Job withRemainingRange(KeyRange range) {
-        return new Job(id, table, isDrop, revision, range);
+        return new Job(id, table, isDrop, revision, isSecondPass, range);
+    }
+
+    /** What is left of the job at the end of a pass. */
+    Optional<Job> nextPass() {
+        return isDrop || isSecondPass
+                ? Optional.empty()
+                : Optional.of(new Job(id, table, false, revision, true, allKeys(id)));
     }
 
     Content encode() {
@@ -86,6 +104,7 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange remain
                         .put("Table", table)
                         .put("Drop", isDrop)
                         .put("Revision", revision)
+                        .put("SecondPass", isSecondPass)
                         .put("Partition", remainingRange.partition().value())
                         .put("From", remainingRange.from());
         return new Content("", DynamoJson.bytes(json));
@@ -103,6 +122,7 @@ record Job(long id, String table, boolean isDrop, long revision, KeyRange remain
                 json.path("Table").asText(),
                 json.path("Drop").asBoolean(),
                 json.path("Revision").asLong(),
+                json.path("SecondPass").asBoolean(),
                 RangePages.partitionRange(
                         StorageKeys.bucket(id), json.path("Partition").asInt(), from));
     }

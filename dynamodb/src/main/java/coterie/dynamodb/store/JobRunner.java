@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,7 +123,8 @@ public final class JobRunner {
                         ? store.catalog().releaseTableName(new Scope(loop), job.table(), job.id())
                         : Futures.done();
         return prepared.thenCompose(_ -> runSlice(job, loop.nanos()))
-                .thenCompose(remainingJob -> save(job, remainingJob.orElse(null), jobUnchanged));
+                .thenCompose(remainingJob ->
+                        save(job, remainingJob.or(job::nextPass).orElse(null), jobUnchanged));
     }
 
     private CompletableFuture<?> save(Job job, @Nullable Job remainingJob, Condition jobUnchanged) {
@@ -150,7 +150,7 @@ public final class JobRunner {
                                                         .map(RangeOutcome.Entry::key)
                                                         .toList())
                                         : backfill(scope, job, entries))
-                                .thenCompose(_ -> throttle(entries)))
+                                .thenCompose(_ -> throttle(job, entries)))
                 .thenCompose(_ -> {
                     Optional<Job> remainingJob =
                             Optional.ofNullable(pages.remainingRange())
@@ -161,11 +161,15 @@ public final class JobRunner {
                 });
     }
 
-    private CompletableFuture<Void> throttle(List<RangeOutcome.Entry> entries) {
+    /** A second pass hardly writes, so it is charged only for reading. */
+    private CompletableFuture<Void> throttle(Job job, List<RangeOutcome.Entry> entries) {
         return loop.throttle(budget -> {
             long waitNanos = 0;
             for (RangeOutcome.Entry entry : entries) {
-                waitNanos = budget.spendOnWrite(entry.sizeBytes());
+                waitNanos =
+                        job.isSecondPass()
+                                ? budget.spend(entry.sizeBytes())
+                                : budget.spendOnWrite(entry.sizeBytes());
             }
             return waitNanos;
         });
@@ -188,17 +192,8 @@ public final class JobRunner {
 
     private CompletableFuture<?> backfillItem(Scope scope, Table table, RangeOutcome.Entry entry) {
         StoredItem stored = StoredItem.of(entry.strongValue());
-        boolean isUpToDate =
-                new WritePlan(loop, table, entry.key(), stored, stored.item())
-                        .keepsEntriesAndExpiry();
-        return isUpToDate
-                ? Futures.done()
-                : store.write(
-                        scope,
-                        new Mutation(
-                                table,
-                                entry.key(),
-                                Mutation.Kind.READ_AND_WRITE,
-                                UnaryOperator.identity()));
+        return WritePlan.isOutdated(loop.node, table, stored)
+                ? new ItemRepair(store, scope).rewrite(table, entry.key())
+                : Futures.done();
     }
 }

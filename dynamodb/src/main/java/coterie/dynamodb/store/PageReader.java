@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +43,7 @@ public final class PageReader {
 
     private final Scope scope;
     private final EntryCollector collector;
+    private final ItemRepair repair;
     private final PageRequest request;
     private final List<Item> items = new ArrayList<>();
     private final Deque<RangeOutcome.Entry> fetched = new ArrayDeque<>();
@@ -58,9 +60,10 @@ public final class PageReader {
      */
     public record Page(List<Item> items, boolean mayHaveMore) {}
 
-    PageReader(Scope scope, EntryCollector collector, PageRequest request) {
+    PageReader(Scope scope, EntryCollector collector, ItemRepair repair, PageRequest request) {
         this.scope = scope;
         this.collector = collector;
+        this.repair = repair;
         this.request = request;
     }
 
@@ -163,9 +166,8 @@ public final class PageReader {
 
     private CompletableFuture<Page> read(RangePages pages) {
         Index index = request.index();
-        while (index == null && !fetched.isEmpty() && !isFull()) {
-            RangeOutcome.Entry entry = nextEntry();
-            offer(entry.key().bytes(), StoredItem.of(entry.strongValue()).item());
+        if (index == null && !fetched.isEmpty() && !isFull()) {
+            return offerFetchedItems().thenCompose(_ -> read(pages));
         }
         boolean isAllFetched = pages.remainingRange() == null;
         if (isAllFetched && fetched.isEmpty()) {
@@ -208,6 +210,20 @@ public final class PageReader {
                 : items.size() >= MIN_ITEMS_TO_END_EARLY && scope.remainingNanos() < Loop.SECOND;
     }
 
+    /** Items join the page only after their repair, because a failure may end the page early. */
+    private CompletableFuture<Void> offerFetchedItems() {
+        Map<Key, StoredItem> decoded = new LinkedHashMap<>();
+        long heapBytes = 0;
+        while (!fetched.isEmpty() && heapBytes < MAX_BYTES) {
+            RangeOutcome.Entry entry = nextEntry();
+            StoredItem stored = StoredItem.of(entry.strongValue());
+            decoded.put(entry.key(), stored);
+            heapBytes += stored.item().heapBytes();
+        }
+        return repair.repair(request.table(), decoded)
+                .thenRun(() -> decoded.forEach((key, stored) -> offer(key.bytes(), stored.item())));
+    }
+
     /** Reads the items of the next few index entries. */
     private CompletableFuture<Void> readIndexedItems(Index index, int count) {
         String bucket = StorageKeys.bucket(request.table().id());
@@ -218,7 +234,8 @@ public final class PageReader {
             Key itemKey = Key.of(bucket, requireNonNull(entry.strongValue()).content().bytes());
             inOrder =
                     inOrder.thenAcceptBoth(
-                            reads.computeIfAbsent(itemKey, scope::readItem),
+                            reads.computeIfAbsent(
+                                    itemKey, key -> repair.read(request.table(), key)),
                             (_, stored) -> consumeIndexEntry(index, entry.key(), itemKey, stored));
         }
         return inOrder;

@@ -158,7 +158,7 @@ public final class Scope {
                 });
     }
 
-    public CompletableFuture<StoredItem> readItem(Key key) {
+    CompletableFuture<StoredItem> readItem(Key key) {
         return read(key).thenApply(found -> StoredItem.of(found.orElse(null)));
     }
 

@@ -1,5 +1,8 @@
 package coterie.dynamodb.store;
 
+import coterie.dynamodb.table.Table;
+import coterie.dynamodb.value.Item;
+import coterie.ring.Key;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +61,19 @@ public final class Store {
         return itemCounter;
     }
 
+    public CompletableFuture<StoredItem> read(Scope scope, Table table, Key key) {
+        return new ItemRepair(this, scope).read(table, key);
+    }
+
+    /** Reads items at one instant. Each key belongs to the table at the same position. */
+    public CompletableFuture<List<Item>> snapshot(Scope scope, List<Table> tables, List<Key> keys) {
+        return ItemTransaction.read(scope, keys)
+                .thenCompose(items ->
+                        new ItemRepair(this, scope)
+                                .repair(tables, keys, items)
+                                .thenApply(_ -> items.stream().map(StoredItem::item).toList()));
+    }
+
     /**
      * Changes one item. All of this node's single-item writes to the same key go through one queue.
      */
@@ -72,10 +88,11 @@ public final class Store {
             ItemTransaction.@Nullable IdempotencyToken token) {
         return transactions.run(
                 mutations.stream().map(Mutation::key).toList(),
-                new ItemTransaction(scope, collector, mutations, token)::run);
+                new ItemTransaction(scope, collector, new ItemRepair(this, scope), mutations, token)
+                        ::run);
     }
 
     public PageReader reader(Scope scope, PageRequest request) {
-        return new PageReader(scope, collector, request);
+        return new PageReader(scope, collector, new ItemRepair(this, scope), request);
     }
 }

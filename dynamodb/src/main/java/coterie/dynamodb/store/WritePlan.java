@@ -108,9 +108,20 @@ final class WritePlan {
         return isPlausible ? millis : Value.NEVER;
     }
 
-    /** Whether the stored item already has the entries and the expiry that the new one needs. */
-    boolean keepsEntriesAndExpiry() {
-        return added.isEmpty() && expiresAtMillis == old.expiresAtMillis();
+    /**
+     * Whether the item was written with an earlier description, and so lacks an index entry or has
+     * the wrong expiry.
+     */
+    static boolean isOutdated(NodeServices node, Table table, StoredItem stored) {
+        for (Index index : table.indexes()) {
+            if (!stored.indexEntryNonces().containsKey(index.id())
+                    && index.includesItem(stored.item())) {
+                return true;
+            }
+        }
+        boolean isExpiryKnown =
+                table.timeToLiveAttribute() == null || node.clusterMillis() != Value.NO_TIME;
+        return isExpiryKnown && stored.expiresAtMillis() != expiry(node, table, stored.item());
     }
 
     private Value value() {
