@@ -216,9 +216,7 @@ final class RouteTable {
         LockRoutes locks =
                 new LockRoutes(
                         new LockLoop(
-                                vertx,
-                                dependencies.strong(),
-                                () -> dependencies.cluster().metadata().strong().fencingFloor()),
+                                vertx, dependencies.strong(), dependencies.cluster()::metadata),
                         meter,
                         admission,
                         dependencies.gate());

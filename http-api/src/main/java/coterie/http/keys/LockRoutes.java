@@ -208,13 +208,13 @@ public final class LockRoutes {
     /**
      * The problem for a token that the lock never issued.
      *
-     * @param newest the lock's newest token, or 0 if it was never acquired
+     * @param newest the lock's newest token, or 0 if it has no record
      */
     static Problem unknownToken(String name, long token, long newest) {
         String lock = "lock '" + name + "'";
         String reason =
                 newest == 0
-                        ? lock + " has never been acquired"
+                        ? lock + " has never been acquired, or has long been unused"
                         : "the newest token of " + lock + " is " + newest;
         return Problem.badRequest("token is " + token + ", but " + reason);
     }

@@ -62,19 +62,24 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
     }
 
     /**
-     * Requires cluster version 0.7. Gives up if the directory turns out to be replaced.
+     * Requires cluster version 0.7. Gives up if the directory turns out to be replaced. Raises a
+     * provisional fencing floor first.
      *
      * @param mayTakeOver whether the directory may displace a registered one yet
      */
     public void proposeDirectory(
             DirectoryId directory, long startedMillis, BooleanSupplier mayTakeOver) {
+        long startedMicros = startedMillis * 1_000;
         propose(
                 state ->
-                        new Command.SetDirectory(
-                                self,
-                                directory.value(),
-                                state.directories().currentOf(self),
-                                state.directories().nextSinceMillis(self, startedMillis)),
+                        state.hasProvisionalFencingFloor()
+                                        && state.strong().fencingFloor() < startedMicros
+                                ? new Command.RaiseFencingFloor(startedMicros)
+                                : new Command.SetDirectory(
+                                        self,
+                                        directory.value(),
+                                        state.directories().currentOf(self),
+                                        state.directories().nextSinceMillis(self, startedMillis)),
                 state ->
                         state.directories().currentOf(self) == directory.value()
                                 || state.directories().isReplaced(self, directory)

@@ -1,16 +1,20 @@
 package coterie.replication.strong;
 
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.PageWindow;
 import coterie.replication.shard.PeerCall;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.TaskGroup;
 import coterie.replication.strong.SweepScope.Extent;
+import coterie.replication.strong.lock.LockRemover;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.replication.strong.register.Register;
+import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.RegisterRequest;
@@ -45,6 +49,7 @@ final class Sweep {
 
     private final ShardContext shard;
     private final RegisterRepair repair;
+    private final LockRemover lockRemover;
     private final SweepReader reader;
     private final PartitionId partition;
     private final PartitionState state;
@@ -111,6 +116,7 @@ final class Sweep {
     Sweep(
             ShardContext shard,
             RegisterRepair repair,
+            LockRemover lockRemover,
             PageWindow window,
             RegisterTrees trees,
             PartitionId partition,
@@ -119,6 +125,7 @@ final class Sweep {
             Listener listener) {
         this.shard = shard;
         this.repair = repair;
+        this.lockRemover = lockRemover;
         this.reader = new SweepReader(shard, window, trees, partition, this::isEpochCurrent);
         this.partition = partition;
         this.state = state;
@@ -242,6 +249,7 @@ final class Sweep {
                 obsoleteKeys.add(entry.key());
             } else if (stored != null) {
                 examine(entry.key(), stored, obsoleteKeys, ballots, tasks);
+                removeIfUnusedLock(entry.key(), stored.register().state(), tasks);
             } else if (corruptKeys.add(entry.key())) { // a sweep's reads can overlap
                 shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
                 repair.checkForLoss(entry.key());
@@ -294,6 +302,16 @@ final class Sweep {
             if (isPurgeable) {
                 purgeIfPossible(key, stored, tasks);
             }
+        }
+    }
+
+    /** Releases before 0.10.0 would start the tokens of a removed lock at 1 again. */
+    private void removeIfUnusedLock(Key key, RegisterState register, TaskGroup tasks) {
+        if (StrongOutcome.of(register) instanceof StrongOutcome.Found found
+                && lockRemover.isDue(key, found.version())
+                && shard.rings().metadata().supports(ClusterVersion.V0_10)) {
+            long _ = shard.budget().spendOnWrite(0);
+            lockRemover.remove(key, found.version(), found.content(), tasks.add());
         }
     }
 

@@ -5,6 +5,7 @@ import coterie.replication.shard.Backoff;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.PageWindow;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.lock.LockRemover;
 import coterie.replication.strong.register.PartitionState;
 import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.ring.Key;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Schedules sweeps, which are repair passes over strong keys. A partition is swept after a start or
  * a ring change, in the anti-entropy round after a change, and at the request of {@link
- * StaleReplicas}. Only the daily sweep, which detects corruption, reads all registers.
+ * StaleReplicas}. Only the daily sweep, which detects corruption and finds unused locks, reads all
+ * registers.
  *
  * <p>Releases before 0.8.0 have no digests of registers. While they may be members, all changed
  * keys are tracked, and a start or a ring change reads all registers too.
@@ -60,6 +62,7 @@ final class SweepScheduler {
 
     private final PageWindow window;
     private final RegisterTrees trees;
+    private final LockRemover lockRemover;
     private final WaitingTombstones waitingTombstones;
     private final StaleReplicas staleReplicas;
     private final Set<PartitionId> readySinceStart = new TreeSet<>();
@@ -86,6 +89,8 @@ final class SweepScheduler {
         this.staleReplicas = new StaleReplicas(shard, this::sweepForStaleReplica);
         this.window = PageWindow.forRoundTrips(shard);
         this.trees = new RegisterTrees(shard, this::onTreesRebuilt);
+        this.lockRemover =
+                new LockRemover(shard.environment()::nanos, shard::executeTransactionStep);
         this.waitingTombstones = new WaitingTombstones(shard);
     }
 
@@ -278,6 +283,7 @@ final class SweepScheduler {
                     new Sweep(
                             shard,
                             repair,
+                            lockRemover,
                             window,
                             trees,
                             partition,

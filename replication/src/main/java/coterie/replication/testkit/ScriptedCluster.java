@@ -427,6 +427,11 @@ public final class ScriptedCluster {
         time.jumpWallClock(millis);
     }
 
+    /** Defers the tasks of all nodes, so that a long time passes without its periodic work. */
+    public void pauseAll(long millis) {
+        runningNodes.values().forEach(node -> node.environment.pause(millis * VirtualTime.MILLI));
+    }
+
     /** Applies a command to the cluster metadata, and passes the result to all running nodes. */
     public void applyMetadata(Command command) {
         CommandResult applied = metadata.apply(command);

@@ -3,6 +3,7 @@ package coterie.replication.transport;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.strong.lock.LockOutcome;
 import coterie.replication.strong.lock.LockPort;
 import coterie.replication.strong.lock.LockRequest;
@@ -14,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /** The event loop that executes a node's lock requests. Requests may come from any thread. */
@@ -23,9 +24,9 @@ public final class LockLoop {
     private final EventLoop loop;
     private final Locks locks;
 
-    public LockLoop(Vertx vertx, StrongKeys keys, LongSupplier fencingFloor) {
+    public LockLoop(Vertx vertx, StrongKeys keys, Supplier<ClusterMetadata> metadata) {
         this.loop = VertxInternals.eventLoop(VertxInternals.newContext(vertx));
-        this.locks = new Locks(new Port(loop, keys, fencingFloor));
+        this.locks = new Locks(new Port(loop, keys, metadata));
     }
 
     /** See {@link Locks#request}. Both callbacks run on the event loop. */
@@ -41,18 +42,23 @@ public final class LockLoop {
 
         private final EventLoop loop;
         private final StrongKeys keys;
-        private final LongSupplier fencingFloor;
+        private final Supplier<ClusterMetadata> metadata;
         private final RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
 
-        Port(EventLoop loop, StrongKeys keys, LongSupplier fencingFloor) {
+        Port(EventLoop loop, StrongKeys keys, Supplier<ClusterMetadata> metadata) {
             this.loop = loop;
             this.keys = keys;
-            this.fencingFloor = fencingFloor;
+            this.metadata = metadata;
         }
 
         @Override
         public long fencingFloor() {
-            return fencingFloor.getAsLong();
+            return metadata.get().strong().fencingFloor();
+        }
+
+        @Override
+        public boolean hasProvisionalFencingFloor() {
+            return metadata.get().hasProvisionalFencingFloor();
         }
 
         /**

@@ -218,7 +218,7 @@ final class MixedWorkload {
         send(node, "POST /v1/snapshot", keys.formatted("", id, ""));
     }
 
-    /** A lock keeps its fencing token permanently, so the name does not change. */
+    /** A lock keeps its record for two days, so the name does not change. */
     private static void locks(ApiClient node, String id) {
         ApiResponse lock = send(node, "POST /v1/locks/job", "{'owner':'" + id + "','wait':'5s'}");
         long fencingToken = ResponseJson.parse(lock.body()).required("token").asLong();

@@ -615,6 +615,17 @@ public record ClusterMetadata(
                         .formatted(membership.epoch(), expectedEpoch));
     }
 
+    /**
+     * Whether the fencing floor comes from node backups, and no member has started since. Every
+     * cluster that is restored from those backups has the same floor, so the first member raises it
+     * before it registers its directory.
+     */
+    public boolean hasProvisionalFencingFloor() {
+        return strong.fencingFloor() > 0
+                && supports(ClusterVersion.V0_7)
+                && directories.byMember().isEmpty();
+    }
+
     private CommandResult acceptLoss(Epoch expectedEpoch) {
         if (!allowsAcceptanceAt(expectedEpoch)) {
             return rejectedAsOutdated(expectedEpoch);

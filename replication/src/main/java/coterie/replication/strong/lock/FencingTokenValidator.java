@@ -40,7 +40,7 @@ public final class FencingTokenValidator {
      * Checks a fencing token before a request uses it, and calls exactly one of the listeners.
      *
      * @param onValid called if the lock has issued the token
-     * @param onNotIssued otherwise receives the lock's newest token, or 0 if it was never acquired
+     * @param onNotIssued otherwise receives the lock's newest token, or 0 if it has no record
      * @param onFailure called if the lock cannot be read
      */
     public void check(
@@ -63,8 +63,8 @@ public final class FencingTokenValidator {
     }
 
     /**
-     * Finds the lock's newest token, or 0 if it was never acquired. Uses the cached token instead
-     * if that is at least the given one.
+     * Finds the lock's newest token, or 0 if it has no record. Uses the cached token instead if
+     * that is at least the given one.
      */
     private void findNewestToken(
             FencingToken fencingToken,

@@ -18,6 +18,13 @@ public record LockName(String value) {
                     + " of the characters A-Z, a-z, 0-9, '.', '_', '-', ':' and '/', not starting with ':' or '/'";
 
     private static final String BUCKET = Key.INTERNAL_BUCKET_PREFIX + "locks";
+
+    /**
+     * Holds the highest fencing token of all locks that {@link LockRemover} has removed, as a free
+     * lock. No real lock can have its name.
+     */
+    static final Key REMOVED_LOCKS = Key.of(BUCKET, "/removed".getBytes(StandardCharsets.US_ASCII));
+
     private static final Pattern SEPARATOR = Pattern.compile("[:/]");
 
     /**

@@ -38,7 +38,7 @@ public sealed interface LockOutcome {
     /**
      * The lock has never issued the request's token.
      *
-     * @param newestToken the last token issued, or 0 if the lock was never acquired
+     * @param newestToken the last token issued, or 0 if the lock has no record
      */
     record UnknownToken(long token, long newestToken) implements LockOutcome {}
 

@@ -26,4 +26,9 @@ public interface LockPort {
     default long fencingFloor() {
         return 0;
     }
+
+    /** Whether the floor is about to be raised, so that no token may be issued yet. */
+    default boolean hasProvisionalFencingFloor() {
+        return false;
+    }
 }

@@ -8,17 +8,24 @@ import coterie.storage.version.Content;
 import java.time.Duration;
 
 /**
- * The value of a lock's strong key. It is never deleted, so that fencing tokens keep increasing.
+ * The value of a lock's strong key.
  *
- * @param token the fencing token of the latest holder
+ * @param token the fencing token of the latest holder, or 0 in a {@link #PLACEHOLDER}
  * @param isHeld false once that holder has released the lock
  * @param attemptId the random id of the request that wrote this state, by which a request with an
  *     unknown outcome detects its success
  */
 record LockState(long token, boolean isHeld, String owner, Duration ttl, long attemptId) {
 
+    /** A lock's first state, which has issued no token yet. See {@link LockAttempt}. */
+    static final LockState PLACEHOLDER = free(0);
+
     private static final String CONTENT_TYPE = "application/octet-stream";
     private static final int FORMAT = 1;
+
+    static LockState free(long token) {
+        return new LockState(token, false, "", Duration.ZERO, 0);
+    }
 
     /** Returns the state after a renewal or release. */
     LockState updatedBy(long newAttemptId, boolean staysHeld) {

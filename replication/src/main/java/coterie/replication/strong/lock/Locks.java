@@ -6,12 +6,15 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.Backoff;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.strong.register.Version;
+import coterie.ring.Key;
 import coterie.storage.binary.MalformedException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,10 @@ public final class Locks {
 
     private static final Backoff RETRY_BACKOFF = new Backoff(50_000_000L, 1_000_000_000L);
     private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private static final Failure PROVISIONAL_FLOOR =
+            new Failure.NotReady(
+                    "a restored cluster needs a majority of its voters before it grants locks");
 
     private final LockPort port;
     private final LockVersionTimes versionTimes = new LockVersionTimes();
@@ -91,18 +98,25 @@ public final class Locks {
         }
 
         void readLock() {
-            send(StrongRequest.Read.READ, this::onRead);
+            read(
+                    attempt.request().name().key(),
+                    (found, state) -> advance(found.version(), state, found.ageNanos()),
+                    () -> advance(null, null, 0));
         }
 
-        private void send(StrongRequest.Action action, Consumer<StrongOutcome> onOutcome) {
+        private void readRemovedToken(LongConsumer onToken) {
+            read(
+                    LockName.REMOVED_LOCKS,
+                    (_, removed) -> onToken.accept(removed.token()),
+                    () -> onToken.accept(0));
+        }
+
+        private void send(Key key, StrongRequest.Action action, Consumer<StrongOutcome> onOutcome) {
             // Keeps half of the remaining time for finding out whether a failed write took effect.
             long stepTimeoutNanos = Math.min(timeoutNanos, remainingNanos() / 2);
             port.execute(
                     new StrongRequest(
-                            attempt.request().name().key(),
-                            action,
-                            null,
-                            Math.max(stepTimeoutNanos, MIN_TIMEOUT_NANOS)),
+                            key, action, null, Math.max(stepTimeoutNanos, MIN_TIMEOUT_NANOS)),
                     onOutcome);
         }
 
@@ -114,19 +128,24 @@ public final class Locks {
             return startedNanos + waitNanos - port.nanos();
         }
 
-        private void onRead(StrongOutcome outcome) {
+        private void read(
+                Key key, BiConsumer<StrongOutcome.Found, LockState> onFound, Runnable onAbsent) {
+            send(key, StrongRequest.Read.READ, outcome -> onRead(outcome, onFound, onAbsent));
+        }
+
+        private void onRead(
+                StrongOutcome outcome,
+                BiConsumer<StrongOutcome.Found, LockState> onFound,
+                Runnable onAbsent) {
             switch (outcome) {
                 case StrongOutcome.Found found -> {
                     try {
-                        advance(
-                                found.version(),
-                                LockState.decode(found.content()),
-                                found.ageNanos());
+                        onFound.accept(found, LockState.decode(found.content()));
                     } catch (MalformedException e) {
                         finish(new LockOutcome.Failed(LockState.decodingFailure(e)));
                     }
                 }
-                case StrongOutcome.Absent _ -> advance(null, null, 0);
+                case StrongOutcome.Absent _ -> onAbsent.run();
                 case Failure failure -> onFailure(failure);
                 case StrongOutcome.Changed _,
                         StrongOutcome.ConditionFailed _,
@@ -153,7 +172,21 @@ public final class Locks {
                                         attempt.request().name().key(), version, now - ageNanos);
                 nanosUntilExpiry = expiresAfterNanos(state.ttl()) - unchangedNanos;
             }
-            switch (attempt.nextStep(state, nanosUntilExpiry <= 0)) {
+            decide(version, state, nanosUntilExpiry, null);
+        }
+
+        private void decide(
+                @Nullable Version version,
+                @Nullable LockState state,
+                long nanosUntilExpiry,
+                @Nullable Long removedToken) {
+            // Checked before the attempt reads the floor, which another thread may raise meanwhile.
+            boolean isFloorProvisional = port.hasProvisionalFencingFloor();
+            switch (attempt.nextStep(state, nanosUntilExpiry <= 0, removedToken)) {
+                case LockAttempt.Step.ReadRemovedToken _ ->
+                        readRemovedToken(token -> decide(version, state, nanosUntilExpiry, token));
+                case LockAttempt.Step.Write _ when isFloorProvisional ->
+                        retryOrFail(PROVISIONAL_FLOOR, true);
                 case LockAttempt.Step.Write write -> write(version, write.next());
                 case LockAttempt.Step.Respond(LockOutcome.Locked _) when remainingWaitNanos() > 0 ->
                         waitForLock(nanosUntilExpiry);
@@ -167,6 +200,7 @@ public final class Locks {
                             ? Condition.Absent.ABSENT
                             : new Condition.Unchanged(expectedVersion);
             send(
+                    attempt.request().name().key(),
                     new StrongRequest.Change(condition, next.encode()),
                     outcome -> onWritten(outcome, expectedVersion, next));
         }
@@ -195,8 +229,12 @@ public final class Locks {
 
         /** Retries only if a write's outcome is unknown, or the request is waiting for the lock. */
         private void onFailure(Failure failure) {
+            retryOrFail(failure, uncertainWrite != null || isWaiting);
+        }
+
+        private void retryOrFail(Failure failure, boolean mayRetry) {
             long pauseNanos = RETRY_BACKOFF.jitteredDelayNanos(retries++, port.random());
-            if ((uncertainWrite == null && !isWaiting) || remainingNanos() <= pauseNanos) {
+            if (!mayRetry || remainingNanos() <= pauseNanos) {
                 finish(
                         new LockOutcome.Failed(
                                 uncertainWrite == null ? failure : uncertainWrite.failure()));

@@ -46,10 +46,12 @@ final class FakeLockStore {
     private final LongSupplier delayNanos;
     private final Supplier<RequestDelivery> deliveries;
     private long versionCount;
+    int removals;
+    boolean hasProvisionalFencingFloor;
 
     @Nullable LockFault fault;
 
-    /** Every state that any lock has had. */
+    /** Every state with a token that any lock has had. */
     final List<LockState> stateHistory = new ArrayList<>();
 
     /** When each request to a key was sent. */
@@ -87,6 +89,11 @@ final class FakeLockStore {
             @Override
             public void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
                 simulateRequest(request, listener);
+            }
+
+            @Override
+            public boolean hasProvisionalFencingFloor() {
+                return hasProvisionalFencingFloor;
             }
         };
     }
@@ -127,9 +134,12 @@ final class FakeLockStore {
         }
         Version version = current == null ? null : current.version();
         if (!(change.value() instanceof Content content)) {
-            throw new AssertionError("a lock was deleted, which resets its fencing tokens");
+            return remove(request.key(), change.condition(), version);
         }
         LockState after = decodeState(content);
+        if (request.key().equals(LockName.REMOVED_LOCKS) || after.equals(LockState.PLACEHOLDER)) {
+            return storeBookkeeping(request.key(), change.condition(), version, content);
+        }
         long token = current == null ? 0 : decodeState(current.content()).token();
         boolean skipsCondition =
                 fault == LockFault.UNCONDITIONAL_TAKEOVER && after.token() == token + 1;
@@ -149,6 +159,29 @@ final class FakeLockStore {
         return new StrongOutcome.Changed(next);
     }
 
+    private StrongOutcome remove(Key key, Condition condition, @Nullable Version version) {
+        if (!isConditionMet(condition, version) && fault != LockFault.UNCONDITIONAL_REMOVAL) {
+            return new StrongOutcome.ConditionFailed(version);
+        }
+        values.remove(key);
+        removals++;
+        return new StrongOutcome.Changed(null);
+    }
+
+    private StrongOutcome storeBookkeeping(
+            Key key, Condition condition, @Nullable Version version, Content content) {
+        if (!isConditionMet(condition, version)) {
+            return new StrongOutcome.ConditionFailed(version);
+        }
+        Version next = new Version(1, ++versionCount);
+        values.put(key, new StrongOutcome.Found(next, content));
+        return new StrongOutcome.Changed(next);
+    }
+
+    StrongOutcome.@Nullable Found value(Key key) {
+        return values.get(key);
+    }
+
     private static boolean isConditionMet(Condition condition, @Nullable Version version) {
         return switch (condition) {
             case Condition.Always _ ->
@@ -158,7 +191,7 @@ final class FakeLockStore {
         };
     }
 
-    private static LockState decodeState(Content content) {
+    static LockState decodeState(Content content) {
         try {
             return LockState.decode(content);
         } catch (MalformedException e) {

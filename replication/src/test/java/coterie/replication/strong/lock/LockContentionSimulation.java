@@ -2,6 +2,7 @@ package coterie.replication.strong.lock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.strong.lock.FakeLockStore.RequestDelivery;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates clients that acquire, renew, release and abandon one lock through several nodes. Clocks
- * drift by up to 1%, messages can take seconds, and some writes have an unknown outcome.
+ * drift by up to 1%, messages can take seconds, and some writes have an unknown outcome. The lock's
+ * record is removed whenever it is unused.
  */
 final class LockContentionSimulation {
 
@@ -56,6 +58,10 @@ final class LockContentionSimulation {
     void run() {
         contenders.forEach(
                 contender -> store.time.schedule(random.nextLong(3 * SECOND), contender::acquire));
+        for (int i = 0; i < 2; i++) {
+            LockPort port = store.port(1);
+            removeWhenUnused(new LockRemover(port::nanos, port::execute));
+        }
         store.time.advanceNanos(DURATION_NANOS);
         for (int i = 1; i < store.stateHistory.size(); i++) {
             LockState before = store.stateHistory.get(i - 1);
@@ -64,6 +70,27 @@ final class LockContentionSimulation {
                     .as("%s, then %s", before, after)
                     .isEqualTo(before.token() + (isSameHolder(before, after) ? 0 : 1));
         }
+    }
+
+    /** Removes the record as early as is safe, so that removals race with all requests. */
+    private void removeWhenUnused(LockRemover remover) {
+        Runnable again =
+                () ->
+                        store.time.schedule(
+                                random.nextLong(3 * SECOND), () -> removeWhenUnused(remover));
+        StrongOutcome.Found found = store.value(NAME.key());
+        if (found == null) {
+            again.run();
+            return;
+        }
+        LockState state = FakeLockStore.decodeState(found.content());
+        store.time.schedule(
+                state.isHeld() ? Locks.expiresAfterNanos(state.ttl()) : 0,
+                () -> remover.remove(NAME.key(), found.version(), found.content(), again));
+    }
+
+    int removals() {
+        return store.removals;
     }
 
     /** Compares owner and token, because the attempt id also changes with each renewal. */

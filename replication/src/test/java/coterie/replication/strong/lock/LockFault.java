@@ -13,5 +13,7 @@ enum LockFault {
     /** A release frees the lock even if another client holds it. */
     RELEASE_IGNORES_TOKEN,
     /** A released lock is deleted, so its fencing tokens start from 1 again. */
-    TOKEN_RESTARTS
+    TOKEN_RESTARTS,
+    /** A record is removed although the lock was acquired after its token had been saved. */
+    UNCONDITIONAL_REMOVAL
 }

@@ -20,6 +20,7 @@ class LockPropertyTest {
     void lockIsMutuallyExclusiveAndFencingTokensOnlyIncrease() {
         int[] acquisitions = {0};
         int[] takeovers = {0};
+        int[] removals = {0};
         Property.forAll(
                 400,
                 Gen.longs(),
@@ -28,9 +29,11 @@ class LockPropertyTest {
                     simulation.run();
                     acquisitions[0] += simulation.acquisitions();
                     takeovers[0] += simulation.takeovers();
+                    removals[0] += simulation.removals();
                 });
         assertThat(acquisitions[0]).isGreaterThan(Property.share(4_000));
         assertThat(takeovers[0]).isGreaterThan(Property.share(1_000));
+        assertThat(removals[0]).isGreaterThan(Property.share(1_000));
     }
 
     @ParameterizedTest

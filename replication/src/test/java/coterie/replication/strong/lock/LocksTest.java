@@ -3,7 +3,10 @@ package coterie.replication.strong.lock;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
 import coterie.replication.strong.lock.FakeLockStore.RequestDelivery;
+import coterie.storage.version.Content;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -12,6 +15,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 /** Tests individual lock requests against a fake store. */
@@ -76,6 +81,71 @@ class LocksTest {
         assertThat(execute(acquire("b", 0))).isEqualTo(held(2));
         assertThat(execute(new LockRequest.Acquire(new LockName("other"), "c", TTL, Duration.ZERO)))
                 .isEqualTo(held(1));
+    }
+
+    @Test
+    void aDelayedAcquisitionDoesNotRepeatTheTokenOfARemovedLock() {
+        List<Runnable> delayedWrites = new ArrayList<>();
+        LockPort direct = store.port(1);
+        LockPort slow =
+                new LockPort() {
+                    @Override
+                    public long nanos() {
+                        return direct.nanos();
+                    }
+
+                    @Override
+                    public RandomGenerator random() {
+                        return direct.random();
+                    }
+
+                    @Override
+                    public void schedule(long delayNanos, Runnable task) {
+                        direct.schedule(delayNanos, task);
+                    }
+
+                    @Override
+                    public void execute(StrongRequest request, Consumer<StrongOutcome> listener) {
+                        if (request.action() instanceof StrongRequest.Change change
+                                && change.value() instanceof Content content
+                                && FakeLockStore.decodeState(content).token() == 1) {
+                            delayedWrites.add(() -> direct.execute(request, listener));
+                        } else {
+                            direct.execute(request, listener);
+                        }
+                    }
+                };
+        List<LockOutcome> outcomes = new ArrayList<>();
+        new Locks(slow).request(acquire("slow", 0), TIMEOUT_NANOS, () -> true, outcomes::add);
+        advanceSeconds(.1);
+        assertThat(execute(acquire("a", 0))).isEqualTo(held(1));
+        execute(release(1));
+        StrongOutcome.Found released = store.value(NAME.key());
+        new LockRemover(direct::nanos, direct::execute)
+                .remove(NAME.key(), released.version(), released.content(), () -> {});
+        advanceSeconds(.1);
+        assertThat(store.value(NAME.key())).isNull();
+        assertThat(execute(renew(1))).isEqualTo(LockOutcome.Lost.LOST);
+        assertThat(execute(renew(2))).isEqualTo(new LockOutcome.UnknownToken(2, 0));
+
+        delayedWrites.getFirst().run();
+        advanceSeconds(.1);
+
+        assertThat(outcomes).containsExactly(held(2));
+    }
+
+    @Test
+    void noTokenIsIssuedWhileTheFencingFloorIsProvisional() {
+        store.hasProvisionalFencingFloor = true;
+        assertThat(execute(acquire("a", 0))).isInstanceOf(LockOutcome.Failed.class);
+        List<LockOutcome> outcomes = submit(acquire("b", 0));
+        advanceSeconds(2);
+        assertThat(outcomes).isEmpty();
+
+        store.hasProvisionalFencingFloor = false;
+        advanceSeconds(1.1);
+
+        assertThat(outcomes).containsExactly(held(1));
     }
 
     @Test
@@ -160,7 +230,13 @@ class LocksTest {
 
     @Test
     void requestRecognisesItsOwnWriteAfterALostResponse() {
+        // The first acquisition writes twice, and reads the lock again after each lost response.
         deliveries.addAll(List.of(RequestDelivery.NORMAL, RequestDelivery.RESPONSE_LOST));
+        deliveries.addAll(
+                List.of(
+                        RequestDelivery.NORMAL,
+                        RequestDelivery.NORMAL,
+                        RequestDelivery.RESPONSE_LOST));
         assertThat(execute(acquire("a", 0))).isEqualTo(held(1));
         deliveries.addAll(List.of(RequestDelivery.NORMAL, RequestDelivery.RESPONSE_LOST));
         assertThat(execute(renew(1))).isEqualTo(held(1));
