@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
         name = "fencing-floor",
         description = {
             "Shows or raises the number that all new fencing tokens exceed.",
-            "Raise it after an import or 'restore --whole-cluster', before locks are used."
+            "Raise it before locks move here. Restores and 'import-all' do so themselves."
         },
         footer = "coterie fencing-floor --raise",
         mixinStandardHelpOptions = true)

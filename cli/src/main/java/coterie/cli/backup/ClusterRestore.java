@@ -164,7 +164,7 @@ final class ClusterRestore {
         }
         if (!withOwnN.isEmpty()) {
             // A member that still had the default n would write to the wrong number of replicas.
-            cluster.awaitOnEachMember(withOwnN.getLast()::hasProperties);
+            cluster.setup().awaitOnEachMember(withOwnN.getLast()::hasProperties);
         }
         int members = cluster.members().size();
         long capped =

@@ -1,10 +1,10 @@
 package coterie.cli.backup;
 
 import coterie.cli.api.ApiClient;
+import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
 import coterie.http.document.ClusterDocument;
 import coterie.http.document.ClusterDocument.Member;
 import coterie.ring.ClusterId;
@@ -12,8 +12,6 @@ import coterie.ring.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.function.Predicate;
 
 /**
  * The cluster into which a backup is restored.
@@ -89,21 +87,7 @@ record TargetCluster(MemberClients clients, String id, List<Member> members, Str
         return Map.of(ApiClient.TIMEOUT_HEADER, TIMEOUT_MILLIS);
     }
 
-    /**
-     * Waits a limited time until each member meets a condition. Skips those that cannot be reached
-     * directly, as behind a load balancer.
-     */
-    void awaitOnEachMember(Predicate<ApiClient> condition) throws InterruptedException {
-        for (Member member : members.stream().filter(Member::reachable).toList()) {
-            try {
-                ApiClient node =
-                        clients.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));
-                for (int poll = 0; poll < MAX_POLLS && !condition.test(node); poll++) {
-                    Thread.sleep(POLL_PAUSE);
-                }
-            } catch (ProblemException | UnreachableException _) {
-                // Anti-entropy repairs the few writes that such a member may get wrong.
-            }
-        }
+    ClusterSetup setup() {
+        return new ClusterSetup(clients, members);
     }
 }

@@ -87,6 +87,7 @@ final class BackupExport implements BackupReader.ItemVisitor {
                         ExportDocuments.allProperties(backups.metadata().buckets()),
                         List.copyOf(files.keySet()))
                 .withTables(tables)
+                .withFencingFloor(backups.metadata().strong().fencingFloor())
                 .save(directory, files.size(), null, 0);
         return keyCount;
     }

@@ -3,6 +3,7 @@ package coterie.cli.transfer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.ApiClient;
+import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Regions;
@@ -81,7 +82,8 @@ final class ClusterBuckets {
     }
 
     ExportIndex newExportIndex() {
-        return ExportIndex.begin(api.clusterId(), properties, parts.stream().toList());
+        return ExportIndex.begin(api.clusterId(), properties, parts.stream().toList())
+                .withFencingFloor(ClusterSetup.fencingFloorOf(api));
     }
 
     private void addBucketsOf(ApiClient member) {

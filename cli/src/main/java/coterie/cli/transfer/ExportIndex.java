@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.options.KeyParameters;
+import coterie.replication.strong.lock.FencingFloor;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param properties the properties of the buckets that have their own
  * @param tables the DynamoDB tables. Without any, versions before 0.5.0 can read the index
+ * @param fencingFloor the source's fencing floor, which an import must exceed
  * @param lengths the file lengths of the finished parts
  * @param after the last key written to the first unfinished part, or null
  * @param bytes the length of that part's file up to that key
@@ -34,6 +36,7 @@ public record ExportIndex(
         String cluster,
         Map<String, JsonNode> properties,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, TableDefinition> tables,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fencingFloor,
         List<BucketPart> parts,
         List<Long> lengths,
         @Nullable String after,
@@ -117,6 +120,8 @@ public record ExportIndex(
 
     private boolean isIntact() {
         return Stream.of(cluster, properties, parts, lengths).allMatch(Objects::nonNull)
+                && fencingFloor >= 0
+                && fencingFloor <= FencingFloor.MAX
                 && lengths.size() <= parts.size()
                 && lengths.stream().allMatch(Objects::nonNull)
                 && parts.stream().allMatch(part -> part != null && part.bucket() != null)
@@ -134,7 +139,11 @@ public record ExportIndex(
 
     public static ExportIndex begin(
             String cluster, Map<String, JsonNode> properties, List<BucketPart> parts) {
-        return new ExportIndex(cluster, properties, Map.of(), parts, List.of(), null, 0);
+        return new ExportIndex(cluster, properties, Map.of(), 0, parts, List.of(), null, 0);
+    }
+
+    ExportIndex withFencingFloor(long floor) {
+        return new ExportIndex(cluster, properties, tables, floor, parts, lengths, after, bytes);
     }
 
     /** Returns a new export with the tables, and a part for each that has none. */
@@ -145,7 +154,8 @@ public record ExportIndex(
                                 definitions.keySet().stream().map(BucketPart::ofTable))
                         .distinct()
                         .toList();
-        return new ExportIndex(cluster, properties, definitions, allParts, List.of(), null, 0);
+        return new ExportIndex(
+                cluster, properties, definitions, fencingFloor, allParts, List.of(), null, 0);
     }
 
     /** Whether a finished part is a table. The file of one that was left out has no bytes. */
@@ -171,6 +181,7 @@ public record ExportIndex(
                 cluster,
                 current.properties,
                 allTables,
+                current.fencingFloor,
                 allParts,
                 lengths.subList(0, intact),
                 continuesPart ? after : null,
@@ -209,7 +220,14 @@ public record ExportIndex(
         }
         ExportIndex next =
                 new ExportIndex(
-                        cluster, properties, tables, parts, completeLengths, lastKey, length);
+                        cluster,
+                        properties,
+                        tables,
+                        fencingFloor,
+                        parts,
+                        completeLengths,
+                        lastKey,
+                        length);
         DurableFile.replace(
                 directory, FILE_NAME, ByteBuffer.wrap(new JsonMapper().writeValueAsBytes(next)));
         return next;

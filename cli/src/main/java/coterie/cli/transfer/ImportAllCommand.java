@@ -2,6 +2,7 @@ package coterie.cli.transfer;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
+import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
@@ -67,6 +68,13 @@ public final class ImportAllCommand implements Subcommand {
             }
         }
         setProperties(api, export);
+        if (!export.cluster().equals(api.clusterId())) {
+            new ClusterSetup(client.memberClients(api), api.status().members())
+                    .raiseFencingFloor(
+                            export.fencingFloor(),
+                            Files.getLastModifiedTime(directory.resolve(ExportIndex.FILE_NAME))
+                                    .toMillis());
+        }
         String name = "imported-into-" + KeyParameters.percentEncode(api.clusterId());
         DurableFile progress = new DurableFile(directory, name);
         int finishedParts =

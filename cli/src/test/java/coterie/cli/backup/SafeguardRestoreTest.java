@@ -45,6 +45,7 @@ class SafeguardRestoreTest {
             writer = lost.run(0, "token", "rotate", "app", option(admin)).assertSuccess().strip();
             lost.run(0, "backup-all", backup, option(admin)).assertSuccess();
             lost.run(0, "backup", directory.resolve("n1.zip"), option(admin)).assertSuccess();
+            lost.run(0, "export-all", directory.resolve("dump"), option(admin)).assertSuccess();
             for (int i = 0; i < 3; i++) {
                 highestFencingToken = nextFencingToken(as(admin, lost));
             }
@@ -110,17 +111,51 @@ class SafeguardRestoreTest {
     }
 
     @Test
-    void aRestoreOfAllNodesRaisesFencingTokens() throws Exception {
-        CliResult.run(
-                        "restore",
-                        "--whole-cluster",
-                        "--id=n1",
-                        "--data=" + directory.resolve("nodes/n1"),
-                        directory.resolve("n1.zip").toString())
-                .assertSuccess();
-        try (EmbeddedCluster cluster =
-                new EmbeddedCluster(directory.resolve("nodes"), 1, new SettingSources())) {
-            assertThat(nextFencingToken(as(admin, cluster))).isGreaterThan(highestFencingToken);
+    void eachRestoreOfAllNodesRaisesFencingTokens() throws Exception {
+        long highest = highestFencingToken;
+        for (String name : List.of("nodes", "nodes-again")) {
+            CliResult.run(
+                            "restore",
+                            "--whole-cluster",
+                            "--id=n1",
+                            "--data=" + directory.resolve(name + "/n1"),
+                            directory.resolve("n1.zip").toString())
+                    .assertSuccess();
+            try (EmbeddedCluster cluster =
+                    new EmbeddedCluster(directory.resolve(name), 1, new SettingSources())) {
+                long token = nextFencingToken(as(admin, cluster));
+                assertThat(token).isGreaterThan(highest);
+                highest = token;
+            }
+        }
+    }
+
+    @Test
+    void anImportRaisesFencingTokensEvenAboveAFloorThatIsAheadOfTheClock() throws Exception {
+        long highest;
+        Path dump = directory.resolve("second-dump");
+        Path nodeBackup = directory.resolve("imported.zip");
+        Path converted = directory.resolve("converted");
+        try (EmbeddedCluster cluster = start("imported")) {
+            cluster.run(0, "import-all", directory.resolve("dump")).assertSuccess();
+            assertThat(nextFencingToken(cluster.api(0))).isGreaterThan(highestFencingToken);
+
+            send(
+                            cluster.api(0),
+                            "POST",
+                            "/v1/cluster/fencing-floor",
+                            "{\"floor\":8000000000000000}")
+                    .requireSuccess();
+            cluster.run(0, "export-all", dump).assertSuccess();
+            cluster.run(0, "backup", nodeBackup).assertSuccess();
+            highest = nextFencingToken(cluster.api(0));
+        }
+        CliResult.run("export-all", converted.toString(), "--from-backups=" + nodeBackup).assertSuccess();
+        for (Path export : List.of(dump, converted)) {
+            try (EmbeddedCluster cluster = start("from-" + export.getFileName())) {
+                cluster.run(0, "import-all", export).assertSuccess();
+                assertThat(nextFencingToken(cluster.api(0))).isGreaterThan(highest);
+            }
         }
     }
 

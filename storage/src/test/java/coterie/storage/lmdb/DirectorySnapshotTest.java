@@ -5,7 +5,6 @@ import static coterie.storage.lmdb.RunningBackup.overwriteMebibytes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.storage.version.Content;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
@@ -15,6 +14,7 @@ import coterie.storage.binary.Output;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.lmdb.DirectorySnapshot.Abort;
+import coterie.storage.version.Content;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

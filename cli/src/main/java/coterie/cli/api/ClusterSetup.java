@@ -1,0 +1,77 @@
+package coterie.cli.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.http.document.ClusterDocument.Member;
+import coterie.http.edge.Json;
+import coterie.replication.strong.lock.FencingFloor;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+
+/** Changes the metadata of a cluster that is about to receive another cluster's data. */
+public record ClusterSetup(MemberClients clients, List<Member> members) {
+    private static final String FLOOR_PATH = "/v1/cluster/fencing-floor";
+    private static final Map<String, String> HEADERS = Map.of(ApiClient.TIMEOUT_HEADER, "30000");
+    private static final Duration POLL_PAUSE = Duration.ofMillis(100);
+    private static final int MAX_POLLS = 100;
+
+    /** Returns 0 for a release without a fencing floor. */
+    public static long fencingFloorOf(ApiClient node) {
+        return ResponseJson.parse(node.get(FLOOR_PATH).requireSuccessOrNotFound().body())
+                .path("floor")
+                .asLong();
+    }
+
+    /**
+     * Makes new fencing tokens exceed those of the source, or warns.
+     *
+     * @param copiedAtMillis when the source had this floor
+     */
+    public void raiseFencingFloor(long sourceFloor, long copiedAtMillis)
+            throws InterruptedException {
+        long floor = FencingFloor.at(System.currentTimeMillis(), sourceFloor, copiedAtMillis);
+        try {
+            var _ = post(FLOOR_PATH, Map.of("floor", floor));
+            awaitOnEachMember(node -> fencingFloorOf(node) >= floor);
+        } catch (ProblemException e) {
+            if (!e.hasCode("forbidden") && !e.isMissingRoute() && !e.isUpgradePending()) {
+                throw e;
+            }
+            System.err.println(
+                    "coterie: warning: locks may repeat the old cluster's fencing tokens, because"
+                            + " raising them needs the role admin:* and a final upgrade to 0.5");
+        }
+    }
+
+    /** Retries for a while, because a new cluster needs a moment to make its version final. */
+    public JsonNode post(String path, Object body) throws InterruptedException {
+        for (int poll = 1; ; poll++) {
+            ApiClient.ApiResponse response =
+                    clients.anyNode().request("POST", path, HEADERS, Json.bytes(body));
+            if (!response.isProblem("not-ready") || poll == MAX_POLLS) {
+                return ResponseJson.parse(response.requireSuccess().body());
+            }
+            Thread.sleep(POLL_PAUSE);
+        }
+    }
+
+    /**
+     * Waits a limited time until each member meets a condition. Skips those that cannot be reached
+     * directly, as behind a load balancer.
+     */
+    public void awaitOnEachMember(Predicate<ApiClient> condition) throws InterruptedException {
+        for (Member member : members.stream().filter(Member::reachable).toList()) {
+            try {
+                ApiClient node =
+                        clients.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));
+                for (int poll = 0; poll < MAX_POLLS && !condition.test(node); poll++) {
+                    Thread.sleep(POLL_PAUSE);
+                }
+            } catch (ProblemException | UnreachableException _) {
+                // Anti-entropy repairs the few writes that such a member may get wrong.
+            }
+        }
+    }
+}
