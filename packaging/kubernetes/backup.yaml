@@ -32,6 +32,7 @@ spec:
                 - backup-all
                 - s3://BUCKET/coterie
                 - --keep-last=7
+                # One node may be down. If acknowledged writes may be missing, the job fails and deletes no backup.
                 - --allow-missing
                 - --work=/var/lib/coterie
                 #tls - --url=https://coterie:8101

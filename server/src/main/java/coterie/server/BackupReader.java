@@ -13,8 +13,6 @@ import coterie.replication.strong.transaction.TransactionRecordDecoder;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
-import coterie.ring.Ring;
 import coterie.server.BackupQuorums.Choice;
 import coterie.server.BackupRows.RowCopy;
 import coterie.storage.LossMarker;
@@ -27,6 +25,7 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.core.ShardState;
 import coterie.storage.lmdb.NativeCode;
 import coterie.storage.version.Content;
 import coterie.storage.version.DivergedException;
@@ -38,14 +37,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Function;
-import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 
@@ -62,6 +57,7 @@ public final class BackupReader implements AutoCloseable {
     private final long clusterMillis;
 
     private final HintRuns hints;
+    private final BackupCoverage coverage;
     private final BackupQuorums quorums;
     private final BackupTransactions transactions;
     private final Map<String, Table> tablesByBucket = new HashMap<>();
@@ -92,6 +88,7 @@ public final class BackupReader implements AutoCloseable {
                         .min()
                         .orElse(Value.NO_TIME);
         this.hints = new HintRuns(work, metadata.membership().ring().partitioner());
+        this.coverage = new BackupCoverage(metadata, membersWithoutBackup());
         this.quorums = new BackupQuorums(metadata, backups);
         this.transactions = new BackupTransactions(quorums);
     }
@@ -136,7 +133,8 @@ public final class BackupReader implements AutoCloseable {
         try (BackupRows rows =
                 new BackupRows(
                         EnumSet.of(
-                                ShardTable.HINTS,
+                                ShardTable.SHARD,
+ ShardTable.HINTS,
                                 ShardTable.PENDING_REPAIRS,
                                 ShardTable.REGISTERS))) {
             for (BackupFile backup : backups) {
@@ -146,7 +144,9 @@ public final class BackupReader implements AutoCloseable {
                 if (copies.getFirst().cursor().table() == ShardTable.HINTS) {
                     hints.add(copies);
                 } else if (copies.getFirst().cursor().table() == ShardTable.PENDING_REPAIRS) {
-                    addIfLostRange(PendingRepairCodec.decode(copies.getFirst().key()));
+                    addPendingRepair(copies);
+                } else if (copies.getFirst().cursor().table() == ShardTable.SHARD) {
+                    addShardStates(copies);
                 } else if (isPartitionRow(copies)) {
                     quorums.addPartition(copies);
                 } else {
@@ -171,7 +171,17 @@ public final class BackupReader implements AutoCloseable {
         }
     }
 
-    private void addIfLostRange(PendingRepair row) {
+    private void addShardStates(List<RowCopy> copies) throws IOException, MalformedException {
+        for (RowCopy copy : copies) {
+            if (ShardState.decode(copy.readValue()).mayHaveLostData()) {
+                coverage.addUnrecordedLoss(new NodeId(copy.node()));
+            }
+        }
+    }
+
+    private void addPendingRepair(List<RowCopy> copies) throws MalformedException {
+        PendingRepair row = PendingRepairCodec.decode(copies.getFirst().key());
+        copies.forEach(copy -> coverage.addPendingRepair(new NodeId(copy.node()), row));
         if (LossMarker.lostN(row) > 0) {
             lostRanges.add(row.partition().value());
         }
@@ -216,51 +226,9 @@ public final class BackupReader implements AutoCloseable {
         return missing;
     }
 
-    /** Describes each bucket, or class of buckets, that has partitions which are in no backup. */
+    /** Describes each bucket, or class of buckets, that may lack acknowledged ordinary writes. */
     public List<String> incompleteBuckets() {
-        Ring ring = metadata.membership().ring();
-        Map<Integer, Long> missingByN = new HashMap<>();
-        IntFunction<Long> missingOrdinary =
-                n ->
-                        missingByN.computeIfAbsent(
-                                n,
-                                _ ->
-                                        countMissingPartitions(
-                                                partition -> ring.replicas(partition).nodes(n)));
-        Map<String, Long> missing = new LinkedHashMap<>();
-        metadata.buckets()
-                .forEach((name, properties) ->
-                        missing.put(name, missingOrdinary.apply(fewestReplicas(properties))));
-        missing.put("all without properties", missingOrdinary.apply(BucketProperties.DEFAULT.n()));
-        if (metadata.strong().isInUse()) {
-            int n = metadata.strong().replicaCount();
-            missing.put(
-                    "all with strong keys",
-                    countMissingPartitions(
-                            partition -> ring.preferenceList(partition, n).primaries()));
-        }
-        return missing.entrySet().stream()
-                .filter(bucket -> bucket.getValue() > 0)
-                .map(bucket -> bucket.getKey() + ": " + bucket.getValue() + " partitions")
-                .toList();
-    }
-
-    /**
-     * While n is being raised, keys may be on the earlier replicas only. Before version 0.7, an
-     * earlier n does not mean that a change is in progress.
-     */
-    private int fewestReplicas(BucketProperties bucket) {
-        return metadata.supports(ClusterVersion.V0_7)
-                ? bucket.earlierN().with(bucket.n()).values().getFirst()
-                : bucket.n();
-    }
-
-    private long countMissingPartitions(Function<PartitionId, List<NodeId>> replicas) {
-        Set<NodeId> missing = membersWithoutBackup();
-        return metadata.membership().ring().partitioner().all().stream()
-                .map(replicas)
-                .filter(missing::containsAll)
-                .count();
+        return coverage.incompleteBuckets();
     }
 
     /**

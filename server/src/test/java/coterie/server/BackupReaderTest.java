@@ -35,8 +35,11 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.server.TestRows.Row;
+import coterie.storage.LossMarker;
+import coterie.storage.PendingRepair;
 import coterie.storage.binary.Output;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
@@ -49,6 +52,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -147,6 +151,36 @@ class BackupReaderTest {
         @Override
         public void onDefect(String key, BackupDefect defect) {
             events.add(key + " " + defect);
+        }
+    }
+
+    private List<String> incompleteBuckets(BackupFile... backups) throws IOException {
+        try (BackupReader reader = BackupReader.open(List.of(backups), work, _ -> {})) {
+            return reader.incompleteBuckets();
+        }
+    }
+
+    @Test
+    void aRefillingReplicaCountsOnlyIfItAwaitsNoMissingMember() throws IOException {
+        PartitionId partition = PartitionId.of(0);
+        Function<String, Row> awaiting =
+                peer ->
+                        TestRows.pendingRepair(
+                                new PendingRepair(
+                                        partition,
+                                        new NodeId(peer),
+                                        PendingRepair.Reason.POSSIBLE_DATA_LOSS));
+        BackupFile n1 = backup("n1");
+
+        assertThat(incompleteBuckets(n1, backup("n2", awaiting.apply("n1")))).isEmpty();
+        for (Row row :
+                List.of(
+                        awaiting.apply("n3"),
+                        TestRows.pendingRepair(PendingRepair.withUnknownPeer(partition)),
+                        TestRows.pendingRepair(LossMarker.LOCAL_COPIES.in(partition)))) {
+            assertThat(incompleteBuckets(n1, backup("n2", row)))
+                    .containsExactly("all without properties: 1 partitions");
+            assertThat(incompleteBuckets(n1, backup("n2", row), backup("n3", row))).isEmpty();
         }
     }
 

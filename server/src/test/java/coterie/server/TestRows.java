@@ -16,11 +16,13 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.storage.Hint;
+import coterie.storage.PendingRepair;
 import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.core.ShardCopy;
@@ -110,6 +112,12 @@ final class TestRows {
         Output value = new Output();
         HintCodec.encode(value, new Hint(recordWrittenBy(actor, text("v")), true, 0, 1));
         return new Row(ShardTable.HINTS, key.toBytes(), value.toBytes());
+    }
+
+    static Row pendingRepair(PendingRepair repair) {
+        Output key = new Output();
+        PendingRepairCodec.encode(key, repair);
+        return new Row(ShardTable.PENDING_REPAIRS, key.toBytes(), new byte[Long.BYTES]);
     }
 
     static Row corrupt(Row row) {

@@ -486,7 +486,8 @@ public final class ApiClient {
         return quorumSize(properties.path("r"), n) + quorumSize(properties.path("w"), n) > n;
     }
 
-    private static int quorumSize(JsonNode count, int n) {
+    /** Resolves the {@code r} or {@code w} of a bucket's properties. */
+    public static int quorumSize(JsonNode count, int n) {
         return switch (count.asText()) {
             case "all" -> n;
             case "quorum" -> n / 2 + 1;

@@ -57,9 +57,9 @@ public final class BackupAllCommand implements Subcommand {
     @Option(
             names = "--allow-missing",
             description =
-                    "continue without the members that are down, or keep pausing too late; ordinary"
-                            + " writes that only they stored are left out. If more is missing,"
-                            + " store the rest and exit with 1")
+                    "continue without the members that are down, or keep pausing too late. If"
+                            + " acknowledged writes may then be missing, store the rest and exit"
+                            + " with 1")
     private boolean allowsMissing;
 
     @Option(

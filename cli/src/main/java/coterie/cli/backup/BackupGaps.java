@@ -31,7 +31,7 @@ final class BackupGaps {
     void addPartitions(BackupReader reader) {
         add("partitions have lost unknown keys to corruption", reader.lostRanges(), MAX_NAMES);
         add(
-                "buckets have partitions that only the missing members "
+                "buckets may lack acknowledged writes that only the missing members "
                         + reader.membersWithoutBackup()
                         + " store",
                 reader.incompleteBuckets(),

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param buckets the properties of the buckets that have their own, as in {@code export.json}
  * @param tables the DynamoDB tables, by name
  * @param safeguards null in a backup of 0.4.0
- * @param gaps descriptions of the data that the backup is known to lack; empty if it is complete
+ * @param gaps descriptions of the data that the backup may lack; empty if it is complete
  */
 record BackupManifest(
         int format,

@@ -20,7 +20,7 @@ record ListedBackup(String location, State state, @Nullable Summary summary) {
 
     enum State {
         COMPLETE,
-        /** It can be restored, but is known to lack data. */
+        /** It can be restored, but may lack data. */
         INCOMPLETE,
         /** It has no manifest: its command is still running, or was killed. */
         UNFINISHED,

@@ -7,15 +7,21 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.cli.api.ApiClient;
+import coterie.replication.api.BucketProperties;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -43,11 +49,15 @@ final class ManifestJson {
                     .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                     .build();
 
+    /** Says that the gaps include the buckets that have fewer than n − w + 1 replicas. */
+    private static final String CHECKS_QUORUMS = "checksQuorums";
+
     private ManifestJson() {}
 
     static byte[] write(BackupManifest manifest) {
         try {
-            String json = MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(manifest);
+            ObjectNode fields = MAPPER.<ObjectNode>valueToTree(manifest).put(CHECKS_QUORUMS, true);
+            String json = MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(fields);
             return withTrailer(
                     json.substring(0, json.length() - 1).stripTrailing().getBytes(UTF_8));
         } catch (JsonProcessingException e) {
@@ -112,7 +122,32 @@ final class ManifestJson {
             throw new IOException(name + " is not the manifest of a backup");
         }
         requireValidFiles(manifest, name);
-        return manifest;
+        return tree.has(CHECKS_QUORUMS) ? manifest : withQuorumGaps(manifest);
+    }
+
+    /**
+     * Until 0.9.0, one replica of each key made a backup complete. The manifest has no ring, so any
+     * w missing members may have been the ones that acknowledged a write.
+     */
+    private static BackupManifest withQuorumGaps(BackupManifest manifest) {
+        Map<String, JsonNode> buckets = new LinkedHashMap<>(manifest.buckets());
+        buckets.put("all without properties", MAPPER.createObjectNode());
+        buckets.values().removeIf(bucket -> w(bucket) > manifest.missingMembers().size());
+        if (buckets.isEmpty()) {
+            return manifest;
+        }
+        List<String> gaps = new ArrayList<>(manifest.gaps());
+        gaps.add(
+                "buckets may lack acknowledged writes that only the missing members %s store (%s)"
+                        .formatted(manifest.missingMembers(), String.join("; ", buckets.keySet())));
+        return manifest.withGaps(gaps);
+    }
+
+    private static int w(JsonNode bucket) {
+        int n = bucket.path("n").asInt(BucketProperties.DEFAULT.n());
+        return bucket.has("w")
+                ? ApiClient.quorumSize(bucket.path("w"), n)
+                : BucketProperties.DEFAULT.w().resolve(n);
     }
 
     private static boolean isComplete(BackupManifest manifest) {

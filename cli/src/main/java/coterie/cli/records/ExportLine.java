@@ -108,9 +108,10 @@ public final class ExportLine {
      *
      * @param key the percent-encoded key, or null if absent
      * @param context the opaque context, or null if absent
+     * @param isStrong whether it has a version, as only strong keys do
      */
     public record Document(
-            @Nullable String key, @Nullable String context, List<ImportValue> siblings) {}
+            @Nullable String key, @Nullable String context, List<ImportValue> siblings, boolean isStrong) {}
 
     /** Returns the percent-encoded key of an object document. */
     public static String keyOf(byte[] document) {
@@ -190,6 +191,7 @@ public final class ExportLine {
         String key = null;
         String context = null;
         List<ImportValue> siblings = null;
+        boolean isStrong = false;
         try (JsonParser parser = FACTORY.createParser(document)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new IOException("this is not a JSON object");
@@ -201,6 +203,8 @@ public final class ExportLine {
                     key = parser.getText();
                 } else if (name.equals("context") && value == JsonToken.VALUE_STRING) {
                     context = parser.getText();
+                } else if (name.equals("version") && value == JsonToken.VALUE_STRING) {
+                    isStrong = true;
                 } else if (name.equals("siblings") && value == JsonToken.START_ARRAY) {
                     siblings = siblings(parser, document, keepsWhitespace);
                 } else {
@@ -211,7 +215,7 @@ public final class ExportLine {
                 throw new IOException("unexpected text follows the JSON object");
             }
         }
-        return siblings == null ? null : new Document(key, context, siblings);
+        return siblings == null ? null : new Document(key, context, siblings, isStrong);
     }
 
     private static List<ImportValue> siblings(

@@ -12,8 +12,7 @@ import java.time.Instant;
 import java.util.Objects;
 
 /**
- * Converts strong keys to lines in the format of {@code ExportLine}, so that they can be imported
- * into either key space.
+ * Converts strong keys to lines in the format of {@code ExportLine}.
  */
 public final class StrongKeyExport {
 

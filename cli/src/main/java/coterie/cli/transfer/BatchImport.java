@@ -53,6 +53,7 @@ final class BatchImport {
     List<PendingLine> store(List<PendingLine> group, Map<String, String> writeContexts) {
         List<PendingLine> batchable =
                 group.stream()
+                        .filter(pending -> !pending.line().isStrong())
                         .filter(pending ->
                                 pending.line().siblings().size() == 1 && !pending.line().hasMap())
                         .toList();

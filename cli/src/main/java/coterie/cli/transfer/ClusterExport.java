@@ -9,6 +9,7 @@ import coterie.cli.api.Regions;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.options.KeyPages;
 import coterie.cli.transfer.ExportIndex.BucketPart;
+import coterie.replication.api.ReplicaCount;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -210,7 +211,8 @@ final class ClusterExport {
 
     /**
      * Returns R for the export: all primaries, since only one may have a write, minus the members
-     * that are down. Returns null if too few replicas remain.
+     * that are down. Records the bucket as incomplete if that R does not overlap its writes.
+     * Returns null if no replica of some keys remains.
      */
     private @Nullable String readQuorum(ApiClient reader, BucketPart part) {
         if (buckets.unreachableMembers().isEmpty()) {
@@ -227,10 +229,18 @@ final class ClusterExport {
             return "all";
         }
         int remaining = replicas - regions.maxDownReplicas();
+        int w = ApiClient.quorumSize(api.bucketProperties(part.bucket()).path("w"), replicas);
+        int overlap = new ReplicaCount.Exactly(w).overlap(replicas);
+        // The members that are down need not be replicas of the same keys.
+        if (overlap > Math.max(1, remaining)) {
+            if (probe(reader, part, Integer.toString(overlap)).status() != 503) {
+                return Integer.toString(overlap);
+            }
+            omissions.add(Omissions.Kind.INCOMPLETE_BUCKET, part.bucket());
+        }
         if (remaining > 0) {
             return Integer.toString(remaining);
         }
-        // The members that are down need not be replicas of the same keys.
         return probe(reader, part, "1").status() == 503 ? null : "1";
     }
 

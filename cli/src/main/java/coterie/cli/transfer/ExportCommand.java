@@ -43,7 +43,8 @@ import picocli.CommandLine.Spec;
         name = "export",
         description = {
             "Prints all keys and values of a bucket, or all items of a table.",
-            "Each key or item is one line of JSON. 'import' reads this format."
+            "Each key or item is one line of JSON, and strong keys follow the ordinary ones."
+                    + " 'import' reads this format."
         },
         footer = "coterie export cities >cities.jsonl",
         mixinStandardHelpOptions = true)
@@ -112,8 +113,53 @@ public final class ExportCommand implements Subcommand {
 
     private int exportBucket() {
         ApiClient api = client.client();
-        KeySpacePath space = strong.keySpace();
-        ApiClient reader = space == KeySpacePath.ORDINARY ? readerOfOrdinaryKeys(api) : api;
+        boolean includesOrdinaryKeys = strong.keySpace() == KeySpacePath.ORDINARY;
+        long printed = includesOrdinaryKeys ? printOrdinaryKeys(api) : 0;
+        requireAllRegions();
+        // A listing would enable strong keys in a cluster that does not use them.
+        if (!includesOrdinaryKeys || api.hasStrongKeys()) {
+            printed += printStrongKeys(api);
+        }
+        if (printed == 0 && !includesOrdinaryKeys) {
+            reportOrdinaryKeys(api);
+        }
+        if (printed == 0 && new DynamoClient(api).isKnownTable(pages.bucket())) {
+            throw new ProblemException(
+                    "not-exported: '"
+                            + pages.bucket()
+                            + "' is a DynamoDB table; export it with --table");
+        }
+        return 0;
+    }
+
+    private long printOrdinaryKeys(ApiClient api) {
+        ApiClient reader = readerOfOrdinaryKeys(api);
+        KeySpacePath space = KeySpacePath.ORDINARY;
+        try {
+            return print(
+                    reader,
+                    space,
+                    readQuorum.quorumForListing(api, space, pages.bucket(), timeout));
+        } catch (ProblemException e) {
+            throw e.hasCode("quorum-not-met") ? e.withSuffix(LOWER_R_ADVICE) : e;
+        }
+    }
+
+    private long printStrongKeys(ApiClient api) {
+        try {
+            return print(api, KeySpacePath.STRONG, null);
+        } catch (ProblemException e) {
+            if (allowsMissing && !pages.warning().missingRegions().isEmpty()) {
+                System.err.println(
+                        "coterie: warning: the export lacks strong keys: " + e.getMessage());
+                return 0;
+            }
+            throw e.withSuffix("\nThe export lacks strong keys, if the bucket has any.");
+        }
+    }
+
+    /** Returns the number of lines. */
+    private long print(ApiClient reader, KeySpacePath space, @Nullable String r) {
         AtomicLong listed = new AtomicLong();
         AtomicLong deleted = new AtomicLong();
         try (StandardOutput console = new StandardOutput()) {
@@ -121,7 +167,7 @@ public final class ExportCommand implements Subcommand {
                     reader,
                     space,
                     pages,
-                    readQuorum.quorumForListing(api, space, pages.bucket(), timeout),
+                    r,
                     readQuorum.r() == null,
                     this::onPartialRead,
                     timeout.headers(),
@@ -130,34 +176,23 @@ public final class ExportCommand implements Subcommand {
                             null,
                             keys -> listed.addAndGet(keys.size()),
                             _ -> deleted.incrementAndGet()));
-        } catch (ProblemException e) {
-            throw space == KeySpacePath.ORDINARY && e.hasCode("quorum-not-met")
-                    ? e.withSuffix(LOWER_R_ADVICE)
-                    : e;
         }
         if (deleted.get() > 0) {
             System.err.println(
                     "coterie: warning: listed keys that had no value when they were read: "
                             + deleted);
         }
-        boolean isEmpty = listed.get() == deleted.get();
-        if (space == KeySpacePath.ORDINARY || isEmpty) {
-            reportKeysInOtherKeySpace(api, space, isEmpty);
-        }
-        if (isEmpty && new DynamoClient(api).isKnownTable(pages.bucket())) {
-            throw new ProblemException(
-                    "not-exported: '"
-                            + pages.bucket()
-                            + "' is a DynamoDB table; export it with --table");
-        }
+        return listed.get() - deleted.get();
+    }
+
+    private void requireAllRegions() {
         List<String> missingRegions = pages.warning().missingRegions();
-        if (space == KeySpacePath.ORDINARY && !missingRegions.isEmpty() && !allowsMissing) {
+        if (!missingRegions.isEmpty() && !allowsMissing) {
             throw new ProblemException(
                     "incomplete: the export lacks the recent writes of "
                             + String.join(", ", missingRegions)
                             + "; export the bucket there too. --allow-missing accepts this");
         }
-        return 0;
     }
 
     private void onPartialRead() {
@@ -200,39 +235,23 @@ public final class ExportCommand implements Subcommand {
         }
     }
 
-    /** A bucket's ordinary and strong keys are separate, and one export has only one kind. */
-    private void reportKeysInOtherKeySpace(ApiClient api, KeySpacePath exported, boolean isEmpty) {
-        boolean areOtherKeysStrong = exported == KeySpacePath.ORDINARY;
-        String kind = areOtherKeysStrong ? "strong" : "ordinary";
+    /** An empty result of {@code --strong} suggests that the option was a mistake. */
+    private void reportOrdinaryKeys(ApiClient api) {
         AtomicLong count = new AtomicLong();
         try {
-            if (!areOtherKeysStrong || api.hasStrongKeys()) {
-                pages.forEach(
-                        api,
-                        areOtherKeysStrong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY,
-                        timeout.headers(),
-                        keys -> count.addAndGet(keys.size()));
-            }
-        } catch (ProblemException | UnreachableException e) {
-            System.err.println(
-                    "coterie: warning: "
-                            + kind
-                            + " keys are not exported, and could not be counted: "
-                            + e.getMessage());
-            return;
-        }
-        String advice = "; export them " + (areOtherKeysStrong ? "with" : "without") + " --strong";
-        if (count.get() > 0 && isEmpty && areOtherKeysStrong) {
-            throw new ProblemException(
-                    "not-exported: the bucket has only strong keys: " + count + advice);
+            pages.forEach(
+                    api,
+                    KeySpacePath.ORDINARY,
+                    timeout.headers(),
+                    keys -> count.addAndGet(keys.size()));
+        } catch (ProblemException | UnreachableException _) {
+            return; // The export itself is complete.
         }
         if (count.get() > 0) {
             System.err.println(
-                    "coterie: warning: "
-                            + kind
-                            + " keys that were not exported: "
+                    "coterie: warning: ordinary keys that were not exported: "
                             + count
-                            + advice);
+                            + "; export them without --strong");
         }
     }
 

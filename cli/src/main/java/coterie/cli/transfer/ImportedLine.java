@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lineNumber its line number, from 1, for messages
  * @param siblings the values that the key should have
+ * @param isStrong whether it was exported from a strong key, and therefore becomes one again
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
-public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings) {
+public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings, boolean isStrong) {
 
     private static final String DATA_LOST = "data-lost";
     private static final int MAX_MERGE_ATTEMPTS = 12;
@@ -121,6 +122,24 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                     properties,
                     wholeKeys,
                     warning);
+        }
+
+        /** Returns the same bucket's strong keys, to which no quorum applies. */
+        Target forStrongKeys() {
+            Map<String, String> headers = new LinkedHashMap<>(readHeaders);
+            headers.keySet().retainAll(Set.of(ApiClient.TIMEOUT_HEADER));
+            Target strong =
+                    new Target(
+                            client,
+                            KeySpacePath.STRONG,
+                            bucket,
+                            headers,
+                            headers,
+                            otherValue,
+                            properties,
+                            wholeKeys,
+                            warning);
+            return isRestore() ? strong.keeping(otherValue) : strong;
         }
 
         boolean isRestore() {
@@ -254,6 +273,9 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
      * @param writeContexts the contexts of earlier writes, by path
      */
     boolean store(Target target, Map<String, String> writeContexts) {
+        if (isStrong && target.space() == KeySpacePath.ORDINARY) {
+            return store(target.forStrongKeys(), writeContexts);
+        }
         String path = target.space().path(target.bucket(), key);
         target.client().requireProxyPreservesKeyPath(target.bucket(), key);
         if (target.space() == KeySpacePath.STRONG) {
@@ -264,7 +286,7 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                         ? new ImportedLine(
                                 lineNumber,
                                 key,
-                                siblings.stream().map(MapImport::plainUnlessValid).toList())
+                                siblings.stream().map(MapImport::plainUnlessValid).toList(), false)
                         : this;
         try {
             return line.storeOrdinary(target, path, writeContexts, null);

@@ -19,8 +19,7 @@ enum InputKind {
     EXPORT("an export of 'export-all'; use 'coterie import-all PATH'"),
     DATA_DIRECTORY("a node's data directory; use 'coterie serve --data PATH'"),
     TABLE_ITEMS("an export of a DynamoDB table; use 'coterie import --table TABLE PATH'"),
-    STRONG_KEYS("an export of strong keys; use 'coterie import --strong BUCKET PATH'"),
-    ORDINARY_KEYS("an export of one bucket; use 'coterie import BUCKET PATH'"),
+    KEYS("an export of one bucket; use 'coterie import BUCKET PATH'"),
     METADATA("a node's cluster metadata; use 'coterie recover --data DIR --with PATH'"),
     NODE_BACKUP(
             "the backup of one node; use 'coterie restore PATH --data DIR',"
@@ -60,8 +59,10 @@ enum InputKind {
             case TABLE_ITEMS ->
                     startsWith(path, "\\{\\s*\"Items?\"\\s*:")
                             || contains(path, 3, file -> file.endsWith("manifest-files.json"));
-            case STRONG_KEYS -> startsWithKeyAnd(path, "version");
-            case ORDINARY_KEYS -> startsWithKeyAnd(path, "context|siblings");
+            case KEYS ->
+                    startsWith(
+                            path,
+                            "\\{\"bucket\":\"[^\"]*\",\"key\":\"(?>.*?\",\")(version|context|siblings)\":");
             case METADATA -> startsWith(path, ".{5}coterie agreement");
             case NODE_BACKUP -> startsWith(path, "PK.{28}manifest\\.json");
             case NODE_BACKUPS -> contains(path, 1, NODE_BACKUP::matches);
@@ -71,11 +72,6 @@ enum InputKind {
             case EXPORT_INDEX ->
                     path.endsWith(ExportIndex.FILE_NAME) && startsWith(path, "\\{\"cluster\"");
         };
-    }
-
-    private static boolean startsWithKeyAnd(Path file, String fields) {
-        return startsWith(
-                file, "\\{\"bucket\":\"[^\"]*\",\"key\":\"(?>.*?\",\")(" + fields + ")\":");
     }
 
     private static boolean startsWith(Path file, String regex) {

@@ -30,7 +30,7 @@ final class Omissions {
         MISSING_MEMBER(
                 false,
                 "members that were not read, so writes with too few other replicas are missing"),
-        MISSING_REGION(false, "regions that were not read, so their recent writes are missing"),
+        MISSING_REGION(true, "regions that were not read, so their recent writes are missing"),
         DELETED_KEY(false, "listed keys that had no value when they were read"),
         DELETED_TABLE(false, "DynamoDB tables that were deleted during the export"),
         TABLE(true, "DynamoDB tables that are left out"),
@@ -41,7 +41,7 @@ final class Omissions {
         CORRUPT_KEY(true, "keys that are left out because all their copies are corrupt"),
         LOST_RANGE(true, "partitions that have lost unknown keys to corruption"),
         LOST_DATA(true, "members that have lost data to corruption, possibly whole buckets"),
-        INCOMPLETE_BUCKET(true, "buckets that lack keys because all their replicas are missing"),
+        INCOMPLETE_BUCKET(true, "buckets that may lack writes because too many replicas are missing"),
         UNCONFIRMED_PARTITION(
                 true, "partitions that may lack strong keys because too few replicas are usable"),
         UNCONFIRMED_KEY(

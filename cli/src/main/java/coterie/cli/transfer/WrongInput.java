@@ -47,7 +47,7 @@ public final class WrongInput {
             case "restore FILE", "export-all --from-backups" -> Set.of(InputKind.NODE_BACKUP);
             case "import FILE" ->
                     command.findOption("--table").originalStringValues().isEmpty()
-                            ? Set.of(InputKind.ORDINARY_KEYS, InputKind.STRONG_KEYS)
+                            ? Set.of(InputKind.KEYS)
                             : Set.of(InputKind.TABLE_ITEMS);
             case "recover --with" -> Set.of(InputKind.METADATA);
             case "recover --data", "serve --data", "check --data", "export-all --from-data" ->

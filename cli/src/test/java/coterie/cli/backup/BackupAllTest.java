@@ -49,6 +49,7 @@ class BackupAllTest {
                                         .status()
                                 == 200);
         cluster.run(0, "put", "orders", "ann", "tea", "--w=all").assertSuccess();
+        cluster.awaitSafe();
     }
 
     private CliResult backUp(int node, String option) {
@@ -91,6 +92,22 @@ class BackupAllTest {
         cluster.start(2);
         assertThat(reportsBackup(2)).isTrue();
         assertThat(cluster.run(0, "status").out()).containsPattern("last backup: \\S+Z\n");
+    }
+
+    @Test
+    void oneOfThreeMembersIsTooFewForACompleteBackup() throws Exception {
+        start(3, 1);
+        cluster.kill(2);
+        cluster.run(0, "put", "orders", "bob", "milk").assertSuccess();
+        String complete = locationOf(backUp(0, "--allow-missing"));
+        cluster.kill(1);
+
+        CliResult partial = backUp(0, "--allow-missing");
+
+        assertThat(partial.status()).isEqualTo(1);
+        assertThat(partial.err()).contains("incomplete: ", "orders: ", "[n2, n3]");
+        assertThat(CliResult.run("restore-all", complete, "--check").assertSuccess())
+                .contains("2 keys");
     }
 
     @Test

@@ -67,6 +67,25 @@ class BackupCheckTest {
                 .contains("2 buckets with 5 keys, and 0 tables");
     }
 
+    /** Until 0.9.0, one replica of each key was enough for a complete backup. */
+    @Test
+    void anOlderBackupWithoutWMembersIsIncomplete() throws IOException {
+        backup.properties("unused", "{\"n\":3}");
+        backup.missingMembers.add("n1");
+        backup.finish();
+        check().assertSuccess();
+
+        backup.properties("unused", "{\"n\":3,\"w\":1}").finish();
+        assertThat(failure()).contains("incomplete", "(unused)");
+
+        backup.missingMembers.add("n2");
+        backup.finish();
+        assertThat(failure()).contains("(unused; all without properties)");
+
+        Files.write(manifest, backup.manifest().toJson());
+        check().assertSuccess();
+    }
+
     @Test
     void aFileThatCannotBeReadIsNotCalledBad() throws IOException {
         Files.delete(backup.path(1));

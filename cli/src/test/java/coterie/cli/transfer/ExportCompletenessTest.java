@@ -110,22 +110,73 @@ class ExportCompletenessTest {
     }
 
     @Test
-    void anExportNamesTheStrongKeysThatItLeavesOut() throws Exception {
+    void anExportHasBothKindsOfKeysAndAnImportKeepsThemApart() throws Exception {
         try (EmbeddedCluster cluster = cluster("one", 1)) {
-            cluster.run(0, "put", "b", "k", "v").assertSuccess();
+            cluster.run(0, "put", "b", "k", "tea").assertSuccess();
+            cluster.run(0, "put", "b", "other", "tea").assertSuccess();
             assertThat(cluster.run(0, "export", "b").err()).isEmpty();
-            assertThat(cluster.api(0).getJson("/v1/node").at("/strong/inUse").asBoolean())
-                    .isFalse();
-            cluster.run(0, "put", "--strong", "b", "k", "v").assertSuccess();
+            assertThat(cluster.api(0).hasStrongKeys()).isFalse();
+            cluster.run(0, "put", "--strong", "b", "k", "milk").assertSuccess();
             cluster.run(0, "put", "--strong", "accounts", "k", "v").assertSuccess();
 
-            CliResult mixed = cluster.run(0, "export", "b");
-            CliResult strong = cluster.run(0, "export", "accounts");
+            CliResult mixed = cluster.run(0, "export", "b", "--r=1");
 
-            assertThat(mixed.assertSuccess()).hasLineCount(1);
-            assertThat(mixed.err()).contains("strong keys that were not exported: 1");
-            assertThat(strong.status()).isEqualTo(1);
-            assertThat(strong.err()).contains("with --strong");
+            assertThat(mixed.assertSuccess()).hasLineCount(3);
+            assertThat(mixed.err()).isEmpty();
+            assertThat(cluster.run(0, "export", "b", "--strong").assertSuccess()).hasLineCount(1);
+            assertThat(cluster.run(0, "export", "b", "--prefix=o").assertSuccess()).hasLineCount(1);
+            assertThat(cluster.run(0, "export", "accounts").assertSuccess()).hasLineCount(1);
+
+            Path file = Files.writeString(directory.resolve("b.jsonl"), mixed.out());
+            assertThat(cluster.run(0, "import", "copy", file, "--w=all").err()).contains("3 stored");
+            assertThat(cluster.run(0, "get", "copy", "k").assertSuccess()).contains("tea");
+            assertThat(cluster.run(0, "get", "--strong", "copy", "k").assertSuccess())
+                    .contains("milk");
+            assertThat(cluster.run(0, "import", "copy", file).err()).contains("3 unchanged");
+
+            cluster.run(0, "put", "--strong", "copy", "k", "cream").assertSuccess();
+            assertThat(cluster.run(0, "import", "copy", file, "--only-missing").err())
+                    .contains("2 unchanged, 1 skipped");
+        }
+    }
+
+    @Test
+    void anExportFailsIfItCannotReadTheStrongKeys() throws Exception {
+        try (EmbeddedCluster cluster = cluster("three", 3)) {
+            cluster.awaitSafe();
+            setProperties(cluster, "b", "{\"r\":1,\"w\":3}");
+            cluster.run(0, "put", "b", "k", "tea").assertSuccess();
+            cluster.run(0, "put", "--strong", "b", "k", "milk").assertSuccess();
+            cluster.stop(1);
+            cluster.stop(2);
+
+            CliResult export = cluster.run(0, "export", "b", "--timeout-ms=1000");
+
+            assertThat(export.status()).isEqualTo(1);
+            assertThat(export.err()).contains("lacks strong keys");
+        }
+    }
+
+    @Test
+    void exportAllIsIncompleteIfTheMissingMembersAloneCouldHaveAcknowledgedAWrite()
+            throws Exception {
+        Path dump = directory.resolve("dump");
+        try (EmbeddedCluster cluster = cluster("three", 3)) {
+            cluster.awaitSafe();
+            setProperties(cluster, "weak", "{\"r\":3,\"w\":1}");
+            setProperties(cluster, "full", "{\"r\":3,\"w\":3}");
+            for (String bucket : List.of("weak", "full", "plain")) {
+                cluster.run(0, "put", bucket, "k", "v", "--w=all").assertSuccess();
+            }
+            cluster.kill(2);
+            await("n3 is down", () -> !cluster.api(0).status().members().get(2).reachable());
+
+            CliResult export = cluster.run(0, "export-all", dump, "--allow-missing");
+
+            assertThat(export.status()).isEqualTo(1);
+            assertThat(dump.resolve("omitted.txt"))
+                    .hasContent("missing-member n3\nincomplete-bucket weak\n");
+            assertThat(lines(dump, "weak", false)).hasSize(1);
         }
     }
 

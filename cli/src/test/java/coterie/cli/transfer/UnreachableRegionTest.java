@@ -104,7 +104,7 @@ class UnreachableRegionTest {
 
         CliResult export = cluster.run(node, "export-all", dump, "--allow-missing");
 
-        assertThat(export.status()).as(export.err()).isEqualTo(node == HOME ? 0 : 1);
+        assertThat(export.status()).as(export.err()).isEqualTo(1);
         assertThat(dump.resolve("1-orders%40.jsonl"))
                 .as(export.err())
                 .content()

@@ -35,7 +35,7 @@ class WrongInputTest {
                     entry("zips/n1.zip", "restore "),
                     entry("zips", "restore'"),
                     entry("dump/1-b.jsonl", "import BUCKET"),
-                    entry("dump/2-b.jsonl", "import --strong"),
+                    entry("dump/2-b.jsonl", "import BUCKET"),
                     entry("dump/tables/3-items.jsonl", "import --table"),
                     entry("aws", "import --table"),
                     entry("metadata", "recover"),
