@@ -42,6 +42,9 @@ class ReadmeGuaranteesTest {
     private static final String CONCURRENT = "Concurrent writes are all kept";
     private static final String STRONG = "are linearizable";
 
+    /** In place of a quorum that is left unset. */
+    private static final String UNSET = "unset";
+
     private static final int N = 3;
     private static final int N1 = 0;
     private static final int N2 = 1;
@@ -57,8 +60,8 @@ class ReadmeGuaranteesTest {
     private static HttpClient http;
     private static int keyCount;
 
-    /** A bucket's properties, and the header names and values of all requests to it. */
-    private record Settings(String quorum, int r, int w, List<String> headers) {
+    /** A bucket's properties. */
+    private record Settings(String quorum, int r, int w) {
         String bucket() {
             return "%s-r%s-w%s".formatted(quorum, r, w);
         }
@@ -67,7 +70,7 @@ class ReadmeGuaranteesTest {
     /** A key, and the node through which it is written. */
     private record Trial(Settings settings, String path, int writer) {
         HttpResponse<String> send(int node, String method, String body) throws Exception {
-            return request(node, method, path, body, settings.headers());
+            return request(node, method, path, body, List.of());
         }
 
         boolean write(String value) throws Exception {
@@ -113,8 +116,7 @@ class ReadmeGuaranteesTest {
                                 new Settings(
                                         row.group(3),
                                         Integer.parseInt(row.group(1)),
-                                        Integer.parseInt(row.group(2)),
-                                        List.of()))
+                                        Integer.parseInt(row.group(2))))
                         .toList();
         assertThat(neverStale).isNotEmpty();
         settings.addAll(neverStale);
@@ -135,7 +137,7 @@ class ReadmeGuaranteesTest {
     }
 
     @Test
-    void aDeleteRemovesEveryAcknowledgedValueOrFailsOrIsPartial() throws Exception {
+    void aDeleteRemovesEveryAcknowledgedValueOrFails() throws Exception {
         List<Trial> deletedThroughN2 = trials(settingsOf(DELETE));
         List<Trial> deletedThroughN4 = trials(settingsOf(DELETE));
         split();
@@ -143,7 +145,9 @@ class ReadmeGuaranteesTest {
         List<Trial> deleted = new ArrayList<>();
         for (int node : List.of(N2, N4)) {
             for (Trial trial : acknowledged(node == N2 ? deletedThroughN2 : deletedThroughN4)) {
-                if (isComplete(trial.send(node, "DELETE", ""))) {
+                HttpResponse<String> delete = trial.send(node, "DELETE", "");
+                if (isAcknowledged(delete)) {
+                    assertThat(isComplete(delete)).as("%s is complete", trial).isTrue();
                     deleted.add(trial);
                 }
             }
@@ -159,14 +163,11 @@ class ReadmeGuaranteesTest {
     }
 
     @Test
-    void theDefaultStaysWritableButAStrictReadOrADeleteCanMissAWrite() throws Exception {
-        assertThat(guarantee(SLOPPY)).contains("The default quorum, `sloppy`,");
-        List<Trial> trials = new ArrayList<>();
-        Settings defaults = new Settings("sloppy", 2, 2, List.of());
-        for (int writer : List.of(N1, N3)) {
-            NODES.forEach(node -> trials.add(new Trial(defaults, newKey("carts", node), writer)));
-        }
-        Trial missed = new Trial(defaults, newKey("carts", N4), N3);
+    void aSloppyBucketStaysWritableButAStrictReadOrADeleteCanMissAWrite() throws Exception {
+        assertThat(guarantee(SLOPPY)).contains("`sloppy`");
+        Settings sloppy = new Settings("sloppy", 2, 2);
+        List<Trial> trials = trials(List.of(sloppy));
+        Trial missed = new Trial(sloppy, newKey(sloppy.bucket(), N4), N3);
         split();
 
         assertThat(acknowledged(trials)).isEqualTo(trials);
@@ -270,25 +271,12 @@ class ReadmeGuaranteesTest {
     private static List<Settings> settingsOf(String phrase) {
         String text = guarantee(phrase);
         List<String> quorums =
-                text.contains("any quorum")
-                        ? List.of("sloppy", "strict")
-                        : List.of(
-                                matches("\\*\\*In a `(\\w+)` bucket", text)
-                                        .map(match -> match.group(1))
-                                        .findFirst()
-                                        .orElse("sloppy"));
-        List<String> headers =
-                matches("both the write and the \\w+ need `([\\w-]+): (\\w+)`", text)
-                        .flatMap(match -> Stream.of(match.group(1), match.group(2)))
-                        .toList();
+                text.contains("any quorum") ? List.of("sloppy", UNSET) : List.of(UNSET);
         List<Settings> settings = new ArrayList<>();
         for (int r = 1; r <= N; r++) {
             for (int w = text.contains("W + R > N") ? N - r + 1 : 1; w <= N; w++) {
                 for (String quorum : quorums) {
-                    settings.add(new Settings(quorum, r, w, List.of()));
-                }
-                if (!headers.isEmpty()) {
-                    settings.add(new Settings("sloppy", r, w, headers));
+                    settings.add(new Settings(quorum, r, w));
                 }
             }
         }
@@ -303,15 +291,14 @@ class ReadmeGuaranteesTest {
     private static List<Trial> trials(List<Settings> settings) {
         List<Trial> trials = new ArrayList<>();
         for (Settings each : settings) {
-            if (configuredBuckets.add(each.bucket())) {
-                cluster.run(
-                                N1,
-                                "bucket",
-                                each.bucket(),
-                                "--quorum=" + each.quorum(),
-                                "--r=" + each.r(),
-                                "--w=" + each.w())
-                        .assertSuccess();
+            if (configuredBuckets.add(each.bucket()) && !each.equals(new Settings(UNSET, 2, 2))) {
+                List<String> command =
+                        new ArrayList<>(
+                                List.of("bucket", each.bucket(), "--r=" + each.r(), "--w=" + each.w()));
+                if (!each.quorum().equals(UNSET)) {
+                    command.add("--quorum=" + each.quorum());
+                }
+                cluster.run(N1, command.toArray(String[]::new)).assertSuccess();
             }
             for (int fallback : NODES) {
                 trials.add(new Trial(each, newKey(each.bucket(), fallback), N1));

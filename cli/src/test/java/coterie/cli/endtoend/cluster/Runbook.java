@@ -108,10 +108,11 @@ final class Runbook implements AutoCloseable {
         }
     }
 
-    /** Starts a node with the next example. */
-    void serve(int node) {
+    /** Starts nodes with the next example, which shows the output of the first. */
+    void serve(int node, int... others) {
         Example example = next("serve");
         launch(node, example.command());
+        startAll(example.command(), others);
         assertThat(normalize(asInManual(node, process(node).nextLine()))).matches(pattern(example));
     }
 
@@ -135,6 +136,11 @@ final class Runbook implements AutoCloseable {
 
     void start(int... nodes) {
         startAll("serve --config FILE", nodes);
+    }
+
+    /** Starts nodes without waiting until they are ready. */
+    void launch(int... nodes) {
+        IntStream.of(nodes).forEach(node -> launch(node, "serve --config FILE"));
     }
 
     void join(int... nodes) {

@@ -213,7 +213,8 @@ class RunbooksTest {
         book.check("recover", 2, 0);
         book.check("recover");
         book.check("recover");
-        book.start(1, 2);
+        // Two of five members serve too few partitions to become ready.
+        book.launch(1, 2);
         book.join(3, 4, 5);
         // Each of them raises the epoch before it looks for its strong keys.
         for (String id : List.of("n3", "n4", "n5")) {
@@ -235,8 +236,7 @@ class RunbooksTest {
         String bootstrap = book.check("bootstrap", 1, 0);
         book.run(2, bootstrap);
         book.run(3, bootstrap);
-        book.start(2, 3);
-        book.serve(1);
+        book.serve(1, 2, 3);
         book.awaitStatus();
         book.run("put carts ann tea");
         book.awaitStatus();
