@@ -16,7 +16,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} accepts no requests. /health/ready gives the reason."
+          summary: "{{ $labels.instance }} is down or cannot serve default requests. /health/ready gives the reason."
           runbook: docs/failures.md#troubleshooting
       - alert: CoterieMemberUnreachable
         expr: >-

@@ -18,7 +18,7 @@ const coterie = new Coterie(process.env.COTERIE_URL?.split(",") ?? [], { timeout
 
 /** @returns {StrongBucket<Saved>} */
 const strong = () => coterie.strongBucket("sessions");
-const ordinary = () => coterie.bucket("sessions", newer, { quorum: "strict", failOnPartial: true });
+const ordinary = () => coterie.bucket("sessions", newer);
 
 /** Stops requests at one point, so that a test decides the order of a race. */
 class Gate {

@@ -121,7 +121,7 @@ class AsyncKeys(ABC, Generic[T]):
     async def keys(
         self, prefix: str = "", *, page_size: int = 1000, timeout: Duration | None = None
     ) -> AsyncGenerator[str, None]:
-        """Lists all keys, and logs a warning if a page is incomplete."""
+        """Lists all keys, or fails. With a sloppy quorum or R + W <= N, an incomplete page only logs a warning."""
         async for page in self._within(timeout)._pages(_bounds(prefix=prefix), page_size, None):
             for key in page["keys"]:
                 yield unlisted(key)

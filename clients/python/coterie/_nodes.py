@@ -34,6 +34,7 @@ class Node:
         self.url = url.rstrip("/")
         self.region: str | None = None
         self.identified = self.failed = self.sick = False
+        self.ready = True  # A node that is cut off is not ready, but still serves sloppy quorums.
         self.silent_since = inf
         self.probe_failure: Exception | None = None
         self._io = io
@@ -42,7 +43,7 @@ class Node:
         self._probe: Task | None = None
 
     def is_suspect(self) -> bool:
-        return not self.identified or self.sick or monotonic() - self.silent_since > SUSPECT_AFTER
+        return not (self.identified and self.ready) or self.sick or monotonic() - self.silent_since > SUSPECT_AFTER
 
     def is_frozen(self) -> bool:
         return monotonic() - self.silent_since > FROZEN_AFTER
@@ -73,9 +74,11 @@ class Node:
             return
         self.probe_failure = None
         self.on_response(response)
-        self.failed = response.status_code in TRANSIENT
+        # A node that is not ready names its region only if it accepts requests.
+        region, unavailable = response.headers.get("Coterie-Region"), response.status_code in TRANSIENT
+        self.failed = unavailable and region is None
         if not self.failed:
-            self.region = response.headers.get("Coterie-Region")
+            self.region, self.ready = region, not unavailable
             self.sick = _reports_sickness(response)
             self.identified = True
 
@@ -108,7 +111,14 @@ class NodeSelector:
                 return first
             self._first_used = self._first_used or first
         penalties = {
-            node: (node.is_down(), self._is_remote(node), tried.count(node), node.sick, node.is_suspect())
+            node: (
+                node.is_down(),
+                not node.ready,
+                self._is_remote(node),
+                tried.count(node),
+                node.sick,
+                node.is_suspect(),
+            )
             for node in self._nodes
             if self._fail_over or not self._is_remote(node)
         }

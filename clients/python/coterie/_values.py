@@ -29,6 +29,7 @@ class Versioned(Generic[T]):
     """What a read or write saw. `value` is None for a missing key. An ordinary key's `version` is its context.
 
     `partial` means that too few primaries were read: a read may miss writes, and replaced values may reappear.
+    That takes a sloppy quorum or R + W <= N: otherwise the call fails.
     """
 
     key: str

@@ -53,7 +53,7 @@ export async function keyPage(
   return { ...page, keys: page.keys.map(unescapeKey) };
 }
 
-/** Logs a warning if a page is incomplete. */
+/** Logs a warning if a page is incomplete, which takes a sloppy quorum or R + W <= N. */
 export async function* paginate<K, T>(
   bucket: string,
   read: (next?: string) => Promise<Page<K>>,

@@ -16,7 +16,8 @@ const SUSPECT = 2;
 const SICK = 4;
 const PER_ATTEMPT = 8;
 const REMOTE = 2 ** 41;
-const DOWN = 2 ** 42;
+const NOT_READY = 2 ** 42;
+const DOWN = 2 ** 43;
 
 const reportsSickness = (reply: Reply) => (reply.headers["coterie-health"] ?? "healthy") !== "healthy";
 
@@ -27,6 +28,8 @@ export class Node {
   hasFailed = false;
   inFlight = 0;
   isSick = false;
+  /** False for a node that is cut off. It still serves sloppy quorums. */
+  isReady = true;
   /** Why the last probe got no response. */
   probeFailure: Error | undefined;
   private silentSince = Infinity;
@@ -43,7 +46,7 @@ export class Node {
   }
 
   get isSuspect(): boolean {
-    return !this.isIdentified || this.isSick || this.silentMs > SUSPECT_AFTER_MS;
+    return !this.isIdentified || this.isSick || !this.isReady || this.silentMs > SUSPECT_AFTER_MS;
   }
 
   get isFrozen(): boolean {
@@ -84,11 +87,13 @@ export class Node {
     clearTimeout(timer);
     this.probing = undefined;
     this.probeFailure = isReply(reply) ? undefined : reply;
-    this.hasFailed = !isReply(reply) || isTransient(reply.status);
+    // A node that is not ready names its region only if it accepts requests.
+    this.hasFailed = !isReply(reply) || (isTransient(reply.status) && !reply.headers["coterie-region"]);
     if (!isReply(reply)) return;
     this.onResponse(reply);
     if (!this.hasFailed) {
       this.region = reply.headers["coterie-region"];
+      this.isReady = !isTransient(reply.status);
       this.isSick = reportsSickness(reply);
       this.isIdentified = true;
     }
@@ -133,6 +138,7 @@ export class NodeSelector {
         (node.isDown ? DOWN : node.isSuspect ? SUSPECT : 0) +
         (node.isSick ? SICK : 0) +
         (this.isRemote(node) ? REMOTE : 0) +
+        (node.isReady ? 0 : NOT_READY) +
         PER_ATTEMPT * tried.filter((other) => other === node).length +
         (node.inFlight < this.maxConnections / local.length ? 0 : BUSY),
     );

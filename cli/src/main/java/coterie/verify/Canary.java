@@ -62,7 +62,8 @@ public final class Canary {
     private final Coterie client;
     private final String bucket;
     private final String runId = UUID.randomUUID().toString().substring(0, 8);
-    private final Bucket<Set<Long>> setBucket;
+    private final NumberSets defaultSets;
+    private final NumberSets sloppySets;
     private final Bucket<ChainChecker.Link> strictBucket;
     private final StrongBucket<ChainChecker.Link> strongBucket;
     private final List<ChainChecker> strictChains = newChains("strict", WORKERS);
@@ -81,7 +82,13 @@ public final class Canary {
 
     private HistoryRecorder history = new HistoryRecorder(OutputStream.nullOutputStream());
 
-    private final Map<String, Set<Long>> acknowledgedByKey = new ConcurrentSkipListMap<>();
+    /** Sets of numbers that are written with one kind of quorum, and must lose none. */
+    private record NumberSets(
+            Guarantee guarantee,
+            String prefix,
+            Bucket<Set<Long>> bucket,
+            Map<String, Set<Long>> acknowledgedByKey) {}
+
     private final AtomicLong nextNumber = new AtomicLong();
     private final VerificationResults results;
     private final @Nullable MapChecker mapChecker;
@@ -108,8 +115,10 @@ public final class Canary {
             Coterie client, String bucket, boolean withStrong, boolean withFeed, boolean withMaps) {
         this.client = client;
         this.bucket = bucket;
-        this.setBucket = numberSetBucket(client);
-        this.strictBucket = majorityBucket(client, "strict");
+        Coterie strictClient = hasDefaultQuorums() ? client : withMajorities(client, "strict");
+        this.defaultSets = newSets(Guarantee.DURABLE, "set", client);
+        this.sloppySets = newSets(Guarantee.SLOPPY_DURABLE, "sloppy-set", client.with("Coterie-Quorum", "sloppy"));
+        this.strictBucket = linkBucket(strictClient);
         this.strongBucket = client.strongBucket(bucket, Codec.json(ChainChecker.Link.class));
         this.strongChains = newChains("strong", withStrong ? STRONG_KEYS : 0);
         Set<Guarantee> guarantees = EnumSet.complementOf(EnumSet.of(Guarantee.PLAIN_REQUESTS));
@@ -152,7 +161,7 @@ public final class Canary {
                     "no member of the region " + region + " is reachable at its address");
             return;
         }
-        Bucket<ChainChecker.Link> localBucket = majorityBucket(regionClient, "local");
+        Bucket<ChainChecker.Link> localBucket = linkBucket(withMajorities(regionClient, "local"));
         newChains("local-" + region, WORKERS)
                 .forEach(chain -> localChains.add(new BucketChain(chain, localBucket)));
     }
@@ -187,11 +196,29 @@ public final class Canary {
         }
     }
 
-    private Bucket<ChainChecker.Link> majorityBucket(Coterie client, String quorum) {
-        return linkBucket(
-                client.with("Coterie-Quorum", quorum)
-                        .with("Coterie-R", "quorum")
-                        .with("Coterie-W", "quorum"));
+    /**
+     * Whether requests without headers use strict majorities. They do in a bucket without
+     * properties, once the upgrade to 0.10 is final. Otherwise the checked requests must name them.
+     */
+    private boolean hasDefaultQuorums() {
+        try {
+            JsonNode properties = client.send(Request.of("GET", "/v1/buckets/" + bucket)).join().successful().json();
+            return properties.path("quorum").asText().equals("strict")
+                    && properties.path("r").asText().equals("quorum")
+                    && properties.path("w").asText().equals("quorum");
+        } catch (CompletionException | CoterieException _) {
+            return false;
+        }
+    }
+
+    private static Coterie withMajorities(Coterie client, String quorum) {
+        return client.with("Coterie-Quorum", quorum)
+                .with("Coterie-R", "quorum")
+                .with("Coterie-W", "quorum");
+    }
+
+    private NumberSets newSets(Guarantee guarantee, String kind, Coterie writer) {
+        return new NumberSets(guarantee, runId + "-" + kind + "-", numberSetBucket(writer), new ConcurrentSkipListMap<>());
     }
 
     private Bucket<ChainChecker.Link> linkBucket(Coterie client) {
@@ -293,10 +320,11 @@ public final class Canary {
 
     private void addNumber() {
         long number = nextNumber.getAndIncrement();
-        String key = runId + "-set-" + number / SET_SIZE;
+        NumberSets sets = number % 2 == 0 ? defaultSets : sloppySets;
+        String key = sets.prefix() + number / 2 / SET_SIZE;
         Set<Long> acknowledgedNumbers =
-                acknowledgedByKey.computeIfAbsent(key, _ -> ConcurrentHashMap.newKeySet());
-        setBucket.update(key, current -> union(current.orElse(Set.of()), Set.of(number))).join();
+                sets.acknowledgedByKey().computeIfAbsent(key, _ -> ConcurrentHashMap.newKeySet());
+        sets.bucket().update(key, current -> union(current.orElse(Set.of()), Set.of(number))).join();
         acknowledgedNumbers.add(number);
     }
 
@@ -356,10 +384,10 @@ public final class Canary {
      */
     public VerificationResults runFinalChecks(Duration timeout) {
         long deadline = System.nanoTime() + timeout.toNanos();
-        Coterie readAllClient = client.with("Coterie-Quorum", "strict").with("Coterie-R", "all");
         List<String> keys =
                 Stream.of(
-                                acknowledgedByKey.keySet().stream(),
+                                defaultSets.acknowledgedByKey().keySet().stream(),
+sloppySets.acknowledgedByKey().keySet().stream(),
                                 strictChains.stream().map(ChainChecker::key),
                                 localChains.stream().map(local -> local.chain().key()),
                                 Stream.ofNullable(mapChecker)
@@ -372,22 +400,8 @@ public final class Canary {
                 key ->
                         checkEventually(
                                 Guarantee.CONVERGENT, deadline, () -> replicaDifference(key)));
-        inParallel(
-                acknowledgedByKey.entrySet(),
-                set ->
-                        checkEventually(
-                                Guarantee.DURABLE,
-                                deadline,
-                                () -> {
-                                    Set<Long> lost = new TreeSet<>(set.getValue());
-                                    lost.removeAll(
-                                            numberSetBucket(readAllClient)
-                                                    .get(set.getKey())
-                                                    .join()
-                                                    .value()
-                                                    .orElse(Set.of()));
-                                    return lost.isEmpty() ? null : set.getKey() + " lacks " + lost;
-                                }));
+        checkDurable(defaultSets, deadline);
+        checkDurable(sloppySets, deadline);
         inParallel(
                 strictChains,
                 chain ->
@@ -419,6 +433,18 @@ public final class Canary {
                             .toList());
         }
         return results;
+    }
+
+    private void checkDurable(NumberSets sets, long deadline) {
+        Bucket<Set<Long>> allReplicas = numberSetBucket(client.with("Coterie-Quorum", "strict").with("Coterie-R", "all"));
+        inParallel(sets.acknowledgedByKey().entrySet(), set -> checkEventually(sets.guarantee(), deadline, () -> {
+            Set<Long> lost = new TreeSet<>(set.getValue());
+            lost.removeAll(allReplicas.get(set.getKey()).join().value().orElse(Set.of()));
+            return lost.isEmpty() ? null : set.getKey() + " lacks " + lost;
+        }));
+        if (sets.acknowledgedByKey().values().stream().allMatch(Set::isEmpty)) {
+            results.recordSkippedCheck(sets.guarantee(), NO_WRITE_REASON);
+        }
     }
 
     private void deleteKeys(List<String> keys) {
@@ -472,9 +498,6 @@ public final class Canary {
     }
 
     private void skipChecksWithoutWrites() {
-        if (acknowledgedByKey.values().stream().allMatch(Set::isEmpty)) {
-            results.recordSkippedCheck(Guarantee.DURABLE, NO_WRITE_REASON);
-        }
         skipCheckIfNoWrites(Guarantee.NO_STALE_READS, strictChains);
         skipCheckIfNoWrites(
                 Guarantee.NO_STALE_READS, localChains.stream().map(BucketChain::chain).toList());

@@ -23,6 +23,7 @@ public final class VerificationResults {
     /** A consistency guarantee of the cluster. */
     public enum Guarantee {
         DURABLE("nothing acknowledged is lost"),
+        SLOPPY_DURABLE("writes with a sloppy quorum reach the primaries"),
         NO_STALE_READS("strict reads are never stale, and never go back"),
         LINEARIZABLE("strong keys are linearizable"),
         CONVERGENT("replicas converge"),

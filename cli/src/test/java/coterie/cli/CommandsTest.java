@@ -82,7 +82,7 @@ class CommandsTest {
                 "the bucket is listed", () -> run("buckets").assertSuccess().contains("listed"));
         assertThat(run("buckets").assertSuccess())
                 .startsWith("BUCKET")
-                .containsPattern("listed +ordinary +3 +quorum +quorum +sloppy +siblings");
+                .containsPattern("listed +ordinary +3 +quorum +quorum +strict +siblings");
     }
 
     @Test

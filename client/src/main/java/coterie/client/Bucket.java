@@ -231,9 +231,11 @@ public final class Bucket<T> {
 
     /**
      * Replaces the values that a read would return. A concurrent write may remain as a sibling. If
-     * too few primaries were read, the result is {@linkplain Versioned#isPartial partial}. If fewer
-     * than R nodes were read, the value is stored, but the call fails with the code {@code
-     * partial}.
+     * too few primaries can be read, it stores nothing and fails.
+     *
+     * <p>With a sloppy quorum or R + W &le; N, it stores the value, and the result is {@linkplain
+     * Versioned#isPartial partial}. If fewer than R nodes were read, the call then fails with the
+     * code {@code partial}.
      */
     public CompletableFuture<Versioned<T>> overwrite(String key, T value) {
         return Cancellation.write(
@@ -360,8 +362,9 @@ public final class Bucket<T> {
 
     /**
      * Deletes the keys with this prefix, which must not be empty. This is not atomic: a key that is
-     * written meanwhile may survive, and after a failure the call can be repeated. It deletes what
-     * it can and then fails with the code {@code partial} if too few replicas were read, or if a
+     * written meanwhile may survive, and after a failure the call can be repeated. It fails if
+     * too few replicas respond. With a sloppy quorum or R + W &le; N, it first deletes what it can,
+     * and fails with the code {@code partial}. The same happens in a bucket that is not strict if a
      * region is unreachable and the client lacks {@link Options#local}.
      *
      * @return the number of deleted keys

@@ -29,6 +29,7 @@ final class Endpoint {
     private volatile @Nullable String region;
     private volatile boolean isIdentified;
     private volatile boolean isSick;
+    private volatile boolean isReady = true;
     private volatile @Nullable Long failedAtNanos;
     private volatile @Nullable Long respondedAtNanos;
     private volatile @Nullable Long silentSinceNanos;
@@ -50,7 +51,7 @@ final class Endpoint {
         return expectedCluster == null || region != null;
     }
 
-    /** Whether a probe has ever succeeded. */
+    /** Whether the node has ever accepted requests when it was probed. */
     boolean isIdentified() {
         return isIdentified;
     }
@@ -78,8 +79,13 @@ final class Endpoint {
         return isSick;
     }
 
+    /** False for a node that is cut off. It still serves sloppy quorums. */
+    boolean isReady() {
+        return isReady;
+    }
+
     boolean isSuspect() {
-        return !isIdentified || isSick || isSilentFor(SUSPECT_AFTER);
+        return !isIdentified || isSick || !isReady || isSilentFor(SUSPECT_AFTER);
     }
 
     boolean isFrozen() {
@@ -150,11 +156,15 @@ final class Endpoint {
         }
     }
 
+    /** A node that is not ready names its region only if it accepts requests. */
     private void onProbed(HttpResponse<?> response) {
-        if (CoterieException.isTransient(response.statusCode())) {
+        String reportedRegion = response.headers().firstValue("Coterie-Region").orElse(null);
+        boolean isUnavailable = CoterieException.isTransient(response.statusCode());
+        if (isUnavailable && reportedRegion == null) {
             onFailure();
         } else {
-            region = response.headers().firstValue("Coterie-Region").orElse(null);
+            region = reportedRegion;
+            isReady = !isUnavailable;
             isSick = reportsSickness(response);
             isIdentified = true;
             failedAtNanos = null;

@@ -13,15 +13,16 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of a key listing, in byte order.
+ * One page of a key listing, in byte order. A page that is not the last can be short or empty.
  *
  * @param next the value to pass as {@code after} for the next page, or null on the last page
  */
 public record KeyPage(List<String> keys, @Nullable String next) {
 
     /**
-     * Whether too few replicas responded, so that the page may lack keys or include deleted ones. A
-     * client that sends {@code Coterie-R} fails instead if fewer than that respond.
+     * Whether too few replicas responded, so that the page may lack keys or include deleted ones. The
+     * listing fails instead with a strict or local quorum and R + W &gt; N, which is the default, or if
+     * fewer respond than a {@code Coterie-R} that the client sends.
      */
     public boolean isPartial() {
         return PageContents.isPartial(keys);
@@ -32,7 +33,7 @@ public record KeyPage(List<String> keys, @Nullable String next) {
         return PageContents.missingRegions(keys);
     }
 
-    /** A stream has no place for this, and must stay available in a network partition. */
+    /** A stream has no place for this, and the user has chosen availability over completeness. */
     private boolean warnIfIncomplete() {
         if (!isPartial() && missingRegions().isEmpty()) {
             return false;

@@ -35,7 +35,8 @@ final class NodeSelector {
     private static final long SICK = 1L << 2;
     private static final long PER_ATTEMPT = 1L << 3;
     private static final long REMOTE = 1L << 41;
-    private static final long DOWN = 1L << 42;
+    private static final long NOT_READY = 1L << 42;
+    private static final long DOWN = 1L << 43;
 
     private final List<Endpoint> seeds;
     private final Transport transport;
@@ -147,7 +148,8 @@ final class NodeSelector {
     private long penalty(Endpoint node) {
         return (isDown(node) ? DOWN : usesProbes() && node.isSuspect() ? SUSPECT : 0)
                 + (usesProbes() && node.isSick() ? SICK : 0)
-                + (isRemote(node) ? REMOTE : 0);
+                + (isRemote(node) ? REMOTE : 0)
+                + (node.isReady() ? 0 : NOT_READY);
     }
 
     boolean isDown(Endpoint node) {

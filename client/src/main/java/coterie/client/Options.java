@@ -11,7 +11,7 @@ import java.util.Map;
  * transactions always use a majority, so only the timeout applies to them.
  *
  * <pre>{@code
- * Coterie careful = coterie.with(Options.DEFAULT.w(Replicas.ALL).strict());
+ * Coterie careful = coterie.with(Options.DEFAULT.w(Replicas.ALL));
  * }</pre>
  */
 public final class Options {
@@ -61,7 +61,7 @@ public final class Options {
 
     /**
      * Counts only a key's primaries towards R and W. With W + R &gt; N, such a read sees every
-     * acknowledged write that was strict too.
+     * acknowledged write that was strict too. This is the default of a bucket.
      */
     public Options strict() {
         return with("Coterie-Quorum", "strict");
@@ -75,7 +75,10 @@ public final class Options {
         return with("Coterie-Quorum", "local");
     }
 
-    /** Counts fallback nodes too. */
+    /**
+     * Counts fallback nodes too, so that writes succeed on every side of a network partition. A
+     * read may then miss acknowledged writes.
+     */
     public Options sloppy() {
         return with("Coterie-Quorum", "sloppy");
     }
@@ -110,6 +113,7 @@ public final class Options {
     /**
      * Makes every {@linkplain Versioned#isPartial partial} write fail with the code {@code
      * partial}, including a touch and a removal from a map. The write is stored in either case.
+     * It has no effect with the default quorums, whose writes are never partial.
      */
     public Options failOnPartial() {
         return new Options(headers, allowsResends, true);

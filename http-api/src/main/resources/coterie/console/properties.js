@@ -14,7 +14,7 @@ export async function propertiesForm(bucket, onSaved) {
     ["n", "N", textInput()],
     ["r", "R", textInput()],
     ["w", "W", textInput()],
-    ["quorum", "Quorum", h("select", {}, options(["sloppy", "strict", "local"]))],
+    ["quorum", "Quorum", h("select", {}, options(["strict", "local", "sloppy"]))],
     ["conflict", "Conflicts", h("select", {}, options(["siblings", "last-write-wins"]))],
     ["overwrite", "Overwrite", h("select", {}, options(["false", "true"]))],
     ["ttl", "Default TTL", textInput()],

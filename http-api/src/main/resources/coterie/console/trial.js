@@ -137,7 +137,7 @@ export function trialView() {
     h("select", { oninput: updateControls }),
     h("select", { oninput: updateControls }),
   ];
-  const quorumSelect = h("select", { oninput: updateControls }, options(["sloppy", "strict", "local"]));
+  const quorumSelect = h("select", { oninput: updateControls }, options(["strict", "local", "sloppy"]));
   const useContextCheckbox = h("input", { type: "checkbox", checked: true });
   const writeButton = h("button", { class: "primary", onclick: () => void (isWriteRequested = true) }, "Write");
   const replicasLoader = latestOnlyLoader(messages);

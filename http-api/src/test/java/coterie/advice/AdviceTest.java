@@ -3,6 +3,7 @@ package coterie.advice;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import coterie.replication.api.Quorum;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.ReadCheckCount;
 import coterie.replication.api.ReadCheckReport;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class AdviceTest {
+    private static final BucketProperties SLOPPY = BucketProperties.DEFAULT.withKind(Quorum.Kind.SLOPPY);
 
     /**
      * The coordinator stores the write in 1 ms, and the other replicas' acknowledgements arrive
@@ -164,7 +166,7 @@ class AdviceTest {
 
     private static Advice adviceForBucket(double freshPercent, Staleness checks) {
         return adviceForBucket(
-                new Advice.Goal(3, 0, freshPercent, 95), BucketProperties.DEFAULT, checks);
+                new Advice.Goal(3, 0, freshPercent, 95), SLOPPY, checks);
     }
 
     private static Advice adviceForBucket(
@@ -250,6 +252,14 @@ class AdviceTest {
     }
 
     @Test
+    void defaultSettingsRuleOutStaleReadsWithoutACondition() {
+        Advice advice = adviceForBucket(new Advice.Goal(3, 0, 99, 95), BucketProperties.DEFAULT, checks(1, 1_000, 20, 0));
+
+        assertThat(row(advice, "Setting").recommended()).isEqualTo("N=3 R=2 W=2, strict");
+        assertThat(row(advice, "Stale reads").recommended()).isEqualTo("none");
+    }
+
+    @Test
     void staleReadsDespiteOverlapCallForAStrictBucket() {
         Advice advice = adviceForBucket(99, checks(2, 599, 599, 0));
 
@@ -267,7 +277,7 @@ class AdviceTest {
         Advice advice =
                 adviceForBucket(
                         new Advice.Goal(3, 18, 99, 95),
-                        BucketProperties.DEFAULT,
+                        SLOPPY,
                         checks(1, 1_000, 900, 0));
 
         assertThat(row(advice, "Stale reads").recommended())
@@ -279,7 +289,7 @@ class AdviceTest {
         Advice advice =
                 adviceForBucket(
                         new Advice.Goal(1, 0, 99, 95),
-                        BucketProperties.DEFAULT,
+                        SLOPPY,
                         checks(2, 1_000, 0, 0));
 
         assertThat(row(advice, "Stale reads").now()).startsWith("at most 0.39%");

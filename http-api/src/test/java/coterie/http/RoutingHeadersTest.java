@@ -31,6 +31,20 @@ class RoutingHeadersTest {
     }
 
     @Test
+    void nodeThatIsNotReadyNamesItsRegionOnlyWhileItAcceptsRequests() {
+        api.gate.reportNotReadyWhile(() -> "the node is cut off");
+
+        assertThat(api.request("GET", "/health/ready").status()).isEqualTo(503);
+        assertThat(api.request("GET", "/health/ready").text()).contains("the node is cut off");
+        assertThat(api.request("GET", "/health/ready").header("Coterie-Region")).isEqualTo("home");
+        assertThat(api.request("GET", "/v1/kv/b/k").status()).isEqualTo(404);
+
+        api.gate.drain();
+
+        assertThat(api.request("GET", "/health/ready").header("Coterie-Region")).isNull();
+    }
+
+    @Test
     void aRequestForAnotherClusterIsRejected() {
         String id = api.request("GET", "/v1/cluster").json().path("cluster").asText();
         for (String path :

@@ -74,9 +74,10 @@ final class StoreComparison {
                 strictVariant(name, Mix.A, 2));
     }
 
+    /** It names the quorum, because the default of releases before 0.10 is sloppy. */
     private Variant strictVariant(String name, Mix mix, int r) {
-        Variant sloppy = testbed.closedLoop(name, mix, r, 2);
-        return sloppy.with(sloppy.quorums().with(ConsistencySettings.Setting.quorum, "strict"));
+        Variant variant = testbed.closedLoop(name, mix, r, 2);
+        return variant.with(variant.quorums().with(ConsistencySettings.Setting.quorum, "strict"));
     }
 
     private List<Testbed.Case> withMix(Mix mix, List<Testbed.Case> cases) {

@@ -111,7 +111,9 @@ record BackupParticipants(SortedMap<String, ApiClient> clients) {
                 == 404) {
             throw new ProblemException(member + " runs a version before 0.4.0; upgrade it");
         }
-        if (client.get("/health/ready").status() != 200) {
+        // A node that is cut off is not ready, but accepts requests, and then names its region.
+        ApiClient.ApiResponse readiness = client.get("/health/ready");
+        if (readiness.status() != 200 && readiness.header("Coterie-Region") == null) {
             throw new ProblemException(member + " is starting or stopping");
         }
     }

@@ -50,7 +50,7 @@ public final class BucketCommand implements Subcommand {
             description = "the replicas that must store a write: a number, one, quorum or all")
     private @Nullable String w;
 
-    @Option(names = "--quorum", paramLabel = "KIND", description = "sloppy, strict or local")
+    @Option(names = "--quorum", paramLabel = "KIND", description = "strict, local or sloppy")
     private @Nullable String quorum;
 
     @Option(names = "--conflict", paramLabel = "MODE", description = "siblings or last-write-wins")

@@ -85,7 +85,8 @@ public final class KeysCommand implements Subcommand {
         try {
             printKeys(api, headers);
         } catch (ProblemException e) {
-            if (!e.hasCode("quorum-not-met") || !needsOverlap) {
+            // With R + W > N, the bucket's r needs the same replicas, and promises all keys.
+            if (!e.hasCode("quorum-not-met") || !needsOverlap || ApiClient.quorumsOverlap(api.bucketProperties(pages.bucket(), timeout.headers()))) {
                 throw e;
             }
             pages.warning().print(String.valueOf(e.getMessage()));

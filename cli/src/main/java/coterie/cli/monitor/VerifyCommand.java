@@ -101,7 +101,7 @@ public final class VerifyCommand implements Subcommand {
     @Option(
             names = "--plain",
             description =
-                    "also check requests without a context or a quorum; at most one node may be down")
+                    "also check requests without a context; in a sloppy bucket, at most one node may be down")
     private boolean withPlain;
 
     @Option(
@@ -268,7 +268,7 @@ public final class VerifyCommand implements Subcommand {
         touch.requireSuccess();
     }
 
-    /** Default quorums overlap only within a region. */
+    /** Sloppy and local quorums overlap only within a region. */
     private List<Coterie> nodesOfOneRegion(ApiClient api, List<String> usableAddresses) {
         Coterie withoutRetries = client.builder().attempts(1).build();
         return api.status().membersByRegion().values().stream()

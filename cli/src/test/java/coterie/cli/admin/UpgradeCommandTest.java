@@ -3,6 +3,8 @@ package coterie.cli.admin;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.Stream;
+import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.Setting;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Finalizes an upgrade that every node holds. */
 @Tag("ci")
 class UpgradeCommandTest {
+    private static final String UPGRADE = "/v1/cluster/upgrade";
 
     @Test
     void aNewClusterHasNothingToHoldSoItsFencingFloorCanBeRaised(@TempDir Path directory)
@@ -64,6 +67,37 @@ class UpgradeCommandTest {
                             cluster.run(2, "put", "b", "k", "v", "--strong", "--ttl=1h").status()
                                     == 0);
         }
+    }
+
+    @Test
+    void upgradeNamesTheBucketsThatBecomeStrict(@TempDir Path directory) throws Exception {
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(
+                        FirstReleaseCluster.create(directory, 3),
+                        3,
+                        new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
+            ApiClient api = cluster.api(0);
+            assertThat(api.getJson(UPGRADE).get("becomingStrict")).hasToString("[]");
+            cluster.run(0, "bucket", "carts", "--w", "all").assertSuccess();
+            cluster.run(0, "bucket", "fast", "--r", "1").assertSuccess();
+            cluster.run(0, "bucket", "chosen", "--quorum", "strict").assertSuccess();
+
+            assertThat(api.getJson(UPGRADE).get("becomingStrict")).hasToString("[\"carts\"]");
+            assertThat(cluster.run(0, "upgrade").assertSuccess())
+                    .contains("is not final", "strict instead of sloppy:\n  all buckets without properties\n  carts\nto keep")
+                    .contains("--quorum sloppy' afterwards", "--quorum local' beforehand");
+            assertThat(quorums(api)).containsExactly("sloppy", "sloppy", "sloppy");
+
+            await("it is final", () -> cluster.run(0, "upgrade", "--finalize").status() == 0);
+
+            assertThat(quorums(api)).containsExactly("strict", "strict", "sloppy");
+            assertThat(api.getJson(UPGRADE).has("becomingStrict")).isFalse();
+            assertThat(cluster.run(0, "upgrade").assertSuccess()).contains("is final").doesNotContain("strict");
+        }
+    }
+
+    private static Stream<String> quorums(ApiClient api) {
+        return Stream.of("unset", "carts", "fast").map(bucket -> api.bucketProperties(bucket).path("quorum").asText());
     }
 
     @Test

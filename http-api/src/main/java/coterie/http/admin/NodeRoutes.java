@@ -228,7 +228,12 @@ public final class NodeRoutes {
         exchange.sendJson(200, Map.of("status", "live"));
     }
 
-    /** With {@code healthy=true}, a load balancer learns from the status to prefer other nodes. */
+    /**
+     * With {@code healthy=true}, a load balancer learns from the status to prefer other nodes.
+     *
+     * @param addHeaders also applies to the 503 of a node that accepts requests, so that clients
+     *     can tell it from one that is starting or stopping
+     */
     public void ready(
             HttpExchange exchange, RequestTarget target, Consumer<HttpExchange> addHeaders) {
         byte[] parameter = target.parseAllowedParameters(Set.of("healthy")).get("healthy");
@@ -243,8 +248,10 @@ public final class NodeRoutes {
         if (reason == null && healthy.equals("true") && health != Health.HEALTHY) {
             reason = "the node's health is " + Json.enumLabel(health) + "; prefer another node";
         }
-        if (reason == null) {
+        if (gate.closedReason() == null) {
             addHeaders.accept(exchange);
+        }
+        if (reason == null) {
             exchange.sendJson(200, Map.of("status", "ready"));
         } else {
             exchange.sendProblem(Problem.notReady(reason));

@@ -31,27 +31,20 @@ class AvailabilityRouteTest {
     private static final NodeId N2 = new NodeId("n2");
     private static final NodeId N3 = new NodeId("n3");
     private static final String LIMITED = "a running replica is full or still refilling";
+    private static final Command SLOPPY_BUCKET = new Command.SetBucket("sloppy", BucketProperties.DEFAULT.withKind(Quorum.Kind.SLOPPY));
 
     private final FakeStrongKeys strong = new FakeStrongKeys();
     @AutoClose private final ApiServer api = new ApiServer(3, strong);
 
     AvailabilityRouteTest() {
-        api.store.commit(
-                new Command.SetBucket(
-                        "strict",
-                        new BucketProperties(
-                                3,
-                                ReplicaCount.Symbolic.QUORUM,
-                                ReplicaCount.Symbolic.QUORUM,
-                                Quorum.Kind.STRICT,
-                                BucketProperties.Conflict.SIBLINGS)));
+        api.store.commit(SLOPPY_BUCKET);
     }
 
     private JsonNode forecast(String query) {
         return api.request("GET", "/v1/cluster/availability" + query).json();
     }
 
-    /** Each impact that stops something, as in "strict reads 12.5: too few primaries run". */
+    /** Each impact that stops something, as in "default reads 12.5: too few primaries run". */
     private static List<String> stopped(JsonNode forecast) {
         List<String> lines =
                 forecast.get("keys")
@@ -96,7 +89,7 @@ class AvailabilityRouteTest {
         api.repair.pendingRepairs.add(PendingRepair.withUnknownPeer(PartitionId.of(0)));
 
         assertThat(stopped(forecast("?without=n3")))
-                .containsExactly("strict reads 12.5: " + LIMITED);
+                .containsExactly("default reads 12.5: " + LIMITED);
     }
 
     @Test
@@ -118,7 +111,7 @@ class AvailabilityRouteTest {
                 .allMatch(line -> line.endsWith(" 100.0: " + LIMITED))
                 .map(line -> line.substring(0, line.indexOf(" 100")))
                 .containsExactly(
-                        "strict writes", "default writes", "strong reads", "strong writes");
+                        "default writes", "default writes", "strong reads", "strong writes");
     }
 
     @Test
@@ -163,8 +156,8 @@ class AvailabilityRouteTest {
 
         assertThat(stopped(forecast("")))
                 .containsExactly(
-                        "strict reads 100.0: most voters are down",
-                        "strict writes 100.0: most voters are down");
+                        "default reads 100.0: most voters are down",
+                        "default writes 100.0: most voters are down");
     }
 
     @ParameterizedTest
@@ -172,9 +165,10 @@ class AvailabilityRouteTest {
     void fallbacksTakeWritesOnlyIfHintsAreEnabled(boolean areEnabled, int stoppedKinds) {
         try (ApiServer five = new ApiServer(5)) {
             five.store.areHintsEnabled = areEnabled;
+ five.store.commit(SLOPPY_BUCKET);
 
             assertThat(stopped(five.request("GET", "/v1/cluster/availability?without=n2").json()))
-                    .filteredOn(line -> line.contains("writes"))
+                    .filteredOn(line -> line.contains("sloppy writes"))
                     .hasSize(stoppedKinds);
         }
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BucketRoutesTest {
 
     private static final String DEFAULTS =
-            "{\"n\":3,\"r\":\"quorum\",\"w\":\"quorum\",\"quorum\":\"sloppy\",\"conflict\":\"siblings\"}";
+            "{\"n\":3,\"r\":\"quorum\",\"w\":\"quorum\",\"quorum\":\"strict\",\"conflict\":\"siblings\"}";
 
     @AutoClose private final ApiServer api = new ApiServer(4);
 
@@ -148,7 +148,7 @@ class BucketRoutesTest {
                                 .text()
                                 .replace('"', '\''))
                 .isEqualTo(
-                        "{'n':5,'r':5,'w':'all','quorum':'sloppy','conflict':'siblings',"
+                        "{'n':5,'r':5,'w':'all','quorum':'strict','conflict':'siblings',"
                                 + "'ttl':'90m','changes':'7d','overwrite':true}");
         assertThat(api.store.metadata().bucket("b").feedId()).isEqualTo(feedId);
         assertThat(patch("{'n':4}").text()).contains("400", "r 5 is not in 1 to 4");

@@ -145,7 +145,7 @@ class ConsoleRoutesTest {
         assertThat(api.request("GET", "/v1/buckets").text())
                 .isEqualTo(
                         "{\"buckets\":[{\"name\":\"b\",\"strong\":false,\"properties\":{\"n\":3,\"r\":\"quorum\","
-                                + "\"w\":\"quorum\",\"quorum\":\"sloppy\",\"conflict\":\"siblings\"}}],"
+                                + "\"w\":\"quorum\",\"quorum\":\"strict\",\"conflict\":\"siblings\"}}],"
                                 + "\"complete\":false}");
     }
 

@@ -185,7 +185,7 @@ final class ScriptedNodes {
         }
         if (path.equals("/health/ready")) {
             request.response().putHeader("Coterie-Region", node.equals("C") ? "west" : "east");
-            respond(request, 200, "{}");
+            respond(request, state.equals("cut-off") ? 503 : 200, "{}");
         } else if (path.startsWith("/v1/buckets/") && request.method().name().equals("GET")) {
             String conflict = path.endsWith("/last-write-wins") ? "last-write-wins" : "siblings";
             respond(request, 200, "{\"conflict\":\"" + conflict + "\"}");

@@ -149,7 +149,7 @@ class ConsoleKeysTest extends ConsoleFixture {
         browser.open(String.valueOf(browser.runScript("return location.href")));
 
         browser.awaitText(
-                "linked N = 3, R = quorum, W = quorum, sloppy, siblings.*a b&c=#\\? 5 B \\d.*One value.*12345");
+                "linked N = 3, R = quorum, W = quorum, strict, siblings.*a b&c=#\\? 5 B \\d.*One value.*12345");
         assertThat(
                         browser.runScript(
                                 "return [...document.querySelectorAll('th [aria-current]')].map((a) => a.text).join()"))

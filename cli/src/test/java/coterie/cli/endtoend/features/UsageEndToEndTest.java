@@ -222,7 +222,7 @@ class UsageEndToEndTest {
     void operatorSeesWhoUsesWhat() throws Exception {
         await(
                 "the last write is reported",
-                () -> totals().toString().contains("1 of 3, sloppy: 1"));
+                () -> totals().toString().contains("1 of 3, strict: 1"));
         assertTotalsAreExact();
         assertTopNamesCallersAndKeys();
         assertViewerSeesOnlyItsBucket();
@@ -244,12 +244,12 @@ class UsageEndToEndTest {
     private static void assertTotalsAreExact() {
         assertThat(totals())
                 .containsExactlyInAnyOrder(
-                        "ordinary carts shop write 2 of 3, sloppy: 12",
-                        "ordinary carts job read 1 of 3, sloppy: 6",
-                        "ordinary carts job write 2 of 3, sloppy: 12",
-                        "ordinary carts job scan 2 of 3, sloppy: 6",
-                        "ordinary carts job write 1 of 3, sloppy: 1",
-                        "ordinary mail@ shop scan 2 of 3, sloppy: 6",
+                        "ordinary carts shop write 2 of 3, strict: 12",
+                        "ordinary carts job read 1 of 3, strict: 6",
+                        "ordinary carts job write 2 of 3, strict: 12",
+                        "ordinary carts job scan 2 of 3, strict: 6",
+                        "ordinary carts job write 1 of 3, strict: 1",
+                        "ordinary mail@ shop scan 2 of 3, strict: 6",
                         "strong bank shop write strong: 12",
                         "strong bank shop read strong: 18",
                         "lock null shop wait strong: 6",
@@ -260,7 +260,7 @@ class UsageEndToEndTest {
 
     private static void assertTopNamesCallersAndKeys() {
         String text = top("ops").assertSuccess();
-        assertThat(text).containsPattern("carts +job +write +1 of 3, sloppy\\* .* 1\\n");
+        assertThat(text).containsPattern("carts +job +write +1 of 3, strict\\* .* 1\\n");
         assertThat(text.substring(text.indexOf("REPLICAS")).lines().skip(1))
                 .map(line ->
                         line.replaceAll("  +", "|")
@@ -275,7 +275,7 @@ class UsageEndToEndTest {
 
     private static void assertViewerSeesOnlyItsBucket() {
         assertThat(top("viewer").assertSuccess())
-                .containsPattern("carts +\\(others\\) +write +2 of 3, sloppy .* 24\\n")
+                .containsPattern("carts +\\(others\\) +write +2 of 3, strict .* 24\\n")
                 .contains("guest%1B");
         assertThat(send(0, "viewer", "GET", "/v1/cluster/usage", "").body())
                 .doesNotContain(

@@ -78,8 +78,8 @@ class UsageUnderLoadTest {
         assertThat(statusCounts).containsOnlyKeys(204);
         awaitTotal(MANY + 1);
         assertThat(top("--buckets"))
-                .containsPattern("carts +anonymous +write +2 of 3, sloppy .* 100000\\n")
-                .containsPattern("carts +anonymous +write +1 of 3, sloppy\\* .* 1\\n");
+                .containsPattern("carts +anonymous +write +2 of 3, strict .* 100000\\n")
+                .containsPattern("carts +anonymous +write +1 of 3, strict\\* .* 1\\n");
     }
 
     @Test
