@@ -117,7 +117,11 @@ public final class Canary {
         this.bucket = bucket;
         Coterie strictClient = hasDefaultQuorums() ? client : withMajorities(client, "strict");
         this.defaultSets = newSets(Guarantee.DURABLE, "set", client);
-        this.sloppySets = newSets(Guarantee.SLOPPY_DURABLE, "sloppy-set", client.with("Coterie-Quorum", "sloppy"));
+        this.sloppySets =
+                newSets(
+                        Guarantee.SLOPPY_DURABLE,
+                        "sloppy-set",
+                        client.with("Coterie-Quorum", "sloppy"));
         this.strictBucket = linkBucket(strictClient);
         this.strongBucket = client.strongBucket(bucket, Codec.json(ChainChecker.Link.class));
         this.strongChains = newChains("strong", withStrong ? STRONG_KEYS : 0);
@@ -202,7 +206,11 @@ public final class Canary {
      */
     private boolean hasDefaultQuorums() {
         try {
-            JsonNode properties = client.send(Request.of("GET", "/v1/buckets/" + bucket)).join().successful().json();
+            JsonNode properties =
+                    client.send(Request.of("GET", "/v1/buckets/" + bucket))
+                            .join()
+                            .successful()
+                            .json();
             return properties.path("quorum").asText().equals("strict")
                     && properties.path("r").asText().equals("quorum")
                     && properties.path("w").asText().equals("quorum");
@@ -218,7 +226,11 @@ public final class Canary {
     }
 
     private NumberSets newSets(Guarantee guarantee, String kind, Coterie writer) {
-        return new NumberSets(guarantee, runId + "-" + kind + "-", numberSetBucket(writer), new ConcurrentSkipListMap<>());
+        return new NumberSets(
+                guarantee,
+                runId + "-" + kind + "-",
+                numberSetBucket(writer),
+                new ConcurrentSkipListMap<>());
     }
 
     private Bucket<ChainChecker.Link> linkBucket(Coterie client) {
@@ -324,7 +336,9 @@ public final class Canary {
         String key = sets.prefix() + number / 2 / SET_SIZE;
         Set<Long> acknowledgedNumbers =
                 sets.acknowledgedByKey().computeIfAbsent(key, _ -> ConcurrentHashMap.newKeySet());
-        sets.bucket().update(key, current -> union(current.orElse(Set.of()), Set.of(number))).join();
+        sets.bucket()
+                .update(key, current -> union(current.orElse(Set.of()), Set.of(number)))
+                .join();
         acknowledgedNumbers.add(number);
     }
 
@@ -387,7 +401,7 @@ public final class Canary {
         List<String> keys =
                 Stream.of(
                                 defaultSets.acknowledgedByKey().keySet().stream(),
-sloppySets.acknowledgedByKey().keySet().stream(),
+                                sloppySets.acknowledgedByKey().keySet().stream(),
                                 strictChains.stream().map(ChainChecker::key),
                                 localChains.stream().map(local -> local.chain().key()),
                                 Stream.ofNullable(mapChecker)
@@ -436,12 +450,24 @@ sloppySets.acknowledgedByKey().keySet().stream(),
     }
 
     private void checkDurable(NumberSets sets, long deadline) {
-        Bucket<Set<Long>> allReplicas = numberSetBucket(client.with("Coterie-Quorum", "strict").with("Coterie-R", "all"));
-        inParallel(sets.acknowledgedByKey().entrySet(), set -> checkEventually(sets.guarantee(), deadline, () -> {
-            Set<Long> lost = new TreeSet<>(set.getValue());
-            lost.removeAll(allReplicas.get(set.getKey()).join().value().orElse(Set.of()));
-            return lost.isEmpty() ? null : set.getKey() + " lacks " + lost;
-        }));
+        Bucket<Set<Long>> allReplicas =
+                numberSetBucket(client.with("Coterie-Quorum", "strict").with("Coterie-R", "all"));
+        inParallel(
+                sets.acknowledgedByKey().entrySet(),
+                set ->
+                        checkEventually(
+                                sets.guarantee(),
+                                deadline,
+                                () -> {
+                                    Set<Long> lost = new TreeSet<>(set.getValue());
+                                    lost.removeAll(
+                                            allReplicas
+                                                    .get(set.getKey())
+                                                    .join()
+                                                    .value()
+                                                    .orElse(Set.of()));
+                                    return lost.isEmpty() ? null : set.getKey() + " lacks " + lost;
+                                }));
         if (sets.acknowledgedByKey().values().stream().allMatch(Set::isEmpty)) {
             results.recordSkippedCheck(sets.guarantee(), NO_WRITE_REASON);
         }

@@ -362,9 +362,9 @@ public final class Bucket<T> {
 
     /**
      * Deletes the keys with this prefix, which must not be empty. This is not atomic: a key that is
-     * written meanwhile may survive, and after a failure the call can be repeated. It fails if
-     * too few replicas respond. With a sloppy quorum or R + W &le; N, it first deletes what it can,
-     * and fails with the code {@code partial}. The same happens in a bucket that is not strict if a
+     * written meanwhile may survive, and after a failure the call can be repeated. It fails if too
+     * few replicas respond. With a sloppy quorum or R + W &le; N, it first deletes what it can, and
+     * fails with the code {@code partial}. The same happens in a bucket that is not strict if a
      * region is unreachable and the client lacks {@link Options#local}.
      *
      * @return the number of deleted keys

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 public record KeyPage(List<String> keys, @Nullable String next) {
 
     /**
-     * Whether too few replicas responded, so that the page may lack keys or include deleted ones. The
-     * listing fails instead with a strict or local quorum and R + W &gt; N, which is the default, or if
-     * fewer respond than a {@code Coterie-R} that the client sends.
+     * Whether too few replicas responded, so that the page may lack keys or include deleted ones.
+     * The listing fails instead with a strict or local quorum and R + W &gt; N, which is the
+     * default, or if fewer respond than a {@code Coterie-R} that the client sends.
      */
     public boolean isPartial() {
         return PageContents.isPartial(keys);

@@ -112,8 +112,8 @@ public final class Options {
 
     /**
      * Makes every {@linkplain Versioned#isPartial partial} write fail with the code {@code
-     * partial}, including a touch and a removal from a map. The write is stored in either case.
-     * It has no effect with the default quorums, whose writes are never partial.
+     * partial}, including a touch and a removal from a map. The write is stored in either case. It
+     * has no effect with the default quorums, whose writes are never partial.
      */
     public Options failOnPartial() {
         return new Options(headers, allowsResends, true);

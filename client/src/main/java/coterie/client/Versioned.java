@@ -22,7 +22,8 @@ public record Versioned<T>(String key, Optional<T> value, @Nullable String versi
 
     /**
      * Whether the call has read too few primaries. A read may then have missed writes, and after a
-     * write, earlier values may reappear. That takes a sloppy quorum or R + W &le; N: otherwise the call fails. Copies and {@link #equals} ignore it.
+     * write, earlier values may reappear. That takes a sloppy quorum or R + W &le; N: otherwise the
+     * call fails. Copies and {@link #equals} ignore it.
      */
     @JsonIgnore
     public boolean isPartial() {

@@ -3,8 +3,8 @@ package coterie.advice;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import coterie.replication.api.Quorum;
 import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadCheckCount;
 import coterie.replication.api.ReadCheckReport;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -28,7 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class AdviceTest {
-    private static final BucketProperties SLOPPY = BucketProperties.DEFAULT.withKind(Quorum.Kind.SLOPPY);
+    private static final BucketProperties SLOPPY =
+            BucketProperties.DEFAULT.withKind(Quorum.Kind.SLOPPY);
 
     /**
      * The coordinator stores the write in 1 ms, and the other replicas' acknowledgements arrive
@@ -165,8 +166,7 @@ class AdviceTest {
     }
 
     private static Advice adviceForBucket(double freshPercent, Staleness checks) {
-        return adviceForBucket(
-                new Advice.Goal(3, 0, freshPercent, 95), SLOPPY, checks);
+        return adviceForBucket(new Advice.Goal(3, 0, freshPercent, 95), SLOPPY, checks);
     }
 
     private static Advice adviceForBucket(
@@ -253,7 +253,11 @@ class AdviceTest {
 
     @Test
     void defaultSettingsRuleOutStaleReadsWithoutACondition() {
-        Advice advice = adviceForBucket(new Advice.Goal(3, 0, 99, 95), BucketProperties.DEFAULT, checks(1, 1_000, 20, 0));
+        Advice advice =
+                adviceForBucket(
+                        new Advice.Goal(3, 0, 99, 95),
+                        BucketProperties.DEFAULT,
+                        checks(1, 1_000, 20, 0));
 
         assertThat(row(advice, "Setting").recommended()).isEqualTo("N=3 R=2 W=2, strict");
         assertThat(row(advice, "Stale reads").recommended()).isEqualTo("none");
@@ -275,10 +279,7 @@ class AdviceTest {
     @Test
     void aGoalWithADelayIgnoresCheckedReads() {
         Advice advice =
-                adviceForBucket(
-                        new Advice.Goal(3, 18, 99, 95),
-                        SLOPPY,
-                        checks(1, 1_000, 900, 0));
+                adviceForBucket(new Advice.Goal(3, 18, 99, 95), SLOPPY, checks(1, 1_000, 900, 0));
 
         assertThat(row(advice, "Stale reads").recommended())
                 .isEqualTo("below 0.5% (predicted, 18 ms after a write)");
@@ -287,10 +288,7 @@ class AdviceTest {
     @Test
     void anotherNIsComparedWithTheBucketsOwn() {
         Advice advice =
-                adviceForBucket(
-                        new Advice.Goal(1, 0, 99, 95),
-                        SLOPPY,
-                        checks(2, 1_000, 0, 0));
+                adviceForBucket(new Advice.Goal(1, 0, 99, 95), SLOPPY, checks(2, 1_000, 0, 0));
 
         assertThat(row(advice, "Stale reads").now()).startsWith("at most 0.39%");
         assertThat(row(advice, "Data survives"))

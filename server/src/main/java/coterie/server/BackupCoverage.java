@@ -137,7 +137,8 @@ final class BackupCoverage {
         long counted =
                 primaries.stream()
                         .filter(node -> !missing.contains(node))
-                        .map(node -> uncompared.getOrDefault(new Replica(node, partition), Set.of()))
+                        .map(node ->
+                                uncompared.getOrDefault(new Replica(node, partition), Set.of()))
                         .filter(peers -> Collections.disjoint(peers, absent))
                         .count();
         return counted < w.overlap(primaries.size());

@@ -134,7 +134,7 @@ public final class BackupReader implements AutoCloseable {
                 new BackupRows(
                         EnumSet.of(
                                 ShardTable.SHARD,
- ShardTable.HINTS,
+                                ShardTable.HINTS,
                                 ShardTable.PENDING_REPAIRS,
                                 ShardTable.REGISTERS))) {
             for (BackupFile backup : backups) {

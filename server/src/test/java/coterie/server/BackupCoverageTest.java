@@ -80,7 +80,8 @@ class BackupCoverageTest {
                 for (int w = 1; w <= n; w++) {
                     ClusterMetadata metadata = cluster(ring, n, w, Quorum.Kind.STRICT);
                     List<Set<NodeId>> quorums = writeQuorums(ring, n, Math.min(w, members));
-                    for (Set<NodeId> missing : subsets(ring.members().stream().map(Member::id).toList())) {
+                    for (Set<NodeId> missing :
+                            subsets(ring.members().stream().map(Member::id).toList())) {
                         assertThat(isComplete(new BackupCoverage(metadata, missing)))
                                 .as("n %s and w %s, without %s of %s", n, w, missing, members)
                                 .isEqualTo(quorums.stream().noneMatch(missing::containsAll));

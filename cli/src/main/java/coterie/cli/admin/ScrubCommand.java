@@ -171,7 +171,10 @@ public final class ScrubCommand implements Subcommand {
         return corruption(node).shards().stream()
                 .findFirst()
                 .map(shard -> "has a corrupt " + shard.file() + ": " + shard.problem())
-                .or(() -> node.ready() ? Optional.empty() : Optional.of("is starting, stopping or cut off"));
+                .or(() ->
+                        node.ready()
+                                ? Optional.empty()
+                                : Optional.of("is starting, stopping or cut off"));
     }
 
     private static Optional<String> pendingRepair(NodeDocument node) {

@@ -525,7 +525,7 @@ public final class ApiClient {
         return bucketProperties(bucket, Map.of());
     }
 
-    private JsonNode bucketProperties(String bucket, Map<String, String> headers) {
+    public JsonNode bucketProperties(String bucket, Map<String, String> headers) {
         return ResponseJson.parse(getBucket(bucket, headers).body());
     }
 

@@ -86,7 +86,10 @@ public final class KeysCommand implements Subcommand {
             printKeys(api, headers);
         } catch (ProblemException e) {
             // With R + W > N, the bucket's r needs the same replicas, and promises all keys.
-            if (!e.hasCode("quorum-not-met") || !needsOverlap || ApiClient.quorumsOverlap(api.bucketProperties(pages.bucket(), timeout.headers()))) {
+            if (!e.hasCode("quorum-not-met")
+                    || !needsOverlap
+                    || ApiClient.quorumsOverlap(
+                            api.bucketProperties(pages.bucket(), timeout.headers()))) {
                 throw e;
             }
             pages.warning().print(String.valueOf(e.getMessage()));

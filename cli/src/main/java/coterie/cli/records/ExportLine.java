@@ -111,7 +111,10 @@ public final class ExportLine {
      * @param isStrong whether it has a version, as only strong keys do
      */
     public record Document(
-            @Nullable String key, @Nullable String context, List<ImportValue> siblings, boolean isStrong) {}
+            @Nullable String key,
+            @Nullable String context,
+            List<ImportValue> siblings,
+            boolean isStrong) {}
 
     /** Returns the percent-encoded key of an object document. */
     public static String keyOf(byte[] document) {

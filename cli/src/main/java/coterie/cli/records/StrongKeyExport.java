@@ -11,9 +11,7 @@ import coterie.storage.version.Value;
 import java.time.Instant;
 import java.util.Objects;
 
-/**
- * Converts strong keys to lines in the format of {@code ExportLine}.
- */
+/** Converts strong keys to lines in the format of {@code ExportLine}. */
 public final class StrongKeyExport {
 
     private StrongKeyExport() {}

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param isStrong whether it was exported from a strong key, and therefore becomes one again
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
-public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings, boolean isStrong) {
+public record ImportedLine(
+        long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings, boolean isStrong) {
 
     private static final String DATA_LOST = "data-lost";
     private static final int MAX_MERGE_ATTEMPTS = 12;
@@ -286,7 +287,8 @@ public record ImportedLine(long lineNumber, byte[] key, List<ExportLine.ImportVa
                         ? new ImportedLine(
                                 lineNumber,
                                 key,
-                                siblings.stream().map(MapImport::plainUnlessValid).toList(), false)
+                                siblings.stream().map(MapImport::plainUnlessValid).toList(),
+                                false)
                         : this;
         try {
             return line.storeOrdinary(target, path, writeContexts, null);

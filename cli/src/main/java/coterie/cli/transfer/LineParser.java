@@ -29,7 +29,8 @@ record LineParser(byte[] bytes, long lineNumber) {
                 bytesOf(key),
                 List.of(
                         new ExportLine.ImportValue(
-                                "application/json", ExportLine.minify(bytes), "", "")), false);
+                                "application/json", ExportLine.minify(bytes), "", "")),
+                false);
     }
 
     private byte[] bytesOf(String key) {
@@ -59,7 +60,11 @@ record LineParser(byte[] bytes, long lineNumber) {
         }
         bytesOf(key);
         try {
-            return new ImportedLine(lineNumber, PercentEncoding.decode(key), document.siblings(), document.isStrong());
+            return new ImportedLine(
+                    lineNumber,
+                    PercentEncoding.decode(key),
+                    document.siblings(),
+                    document.isStrong());
         } catch (IllegalArgumentException e) {
             throw badLine(String.valueOf(e.getMessage()), e);
         }

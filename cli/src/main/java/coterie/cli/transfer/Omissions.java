@@ -41,7 +41,8 @@ final class Omissions {
         CORRUPT_KEY(true, "keys that are left out because all their copies are corrupt"),
         LOST_RANGE(true, "partitions that have lost unknown keys to corruption"),
         LOST_DATA(true, "members that have lost data to corruption, possibly whole buckets"),
-        INCOMPLETE_BUCKET(true, "buckets that may lack writes because too many replicas are missing"),
+        INCOMPLETE_BUCKET(
+                true, "buckets that may lack writes because too many replicas are missing"),
         UNCONFIRMED_PARTITION(
                 true, "partitions that may lack strong keys because too few replicas are usable"),
         UNCONFIRMED_KEY(

@@ -3,7 +3,6 @@ package coterie.cli.admin;
 import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.Stream;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
@@ -11,6 +10,7 @@ import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.server.FirstReleaseCluster;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,7 +84,9 @@ class UpgradeCommandTest {
 
             assertThat(api.getJson(UPGRADE).get("becomingStrict")).hasToString("[\"carts\"]");
             assertThat(cluster.run(0, "upgrade").assertSuccess())
-                    .contains("is not final", "strict instead of sloppy:\n  all buckets without properties\n  carts\nto keep")
+                    .contains(
+                            "is not final",
+                            "strict instead of sloppy:\n  all buckets without properties\n  carts\nto keep")
                     .contains("--quorum sloppy' afterwards", "--quorum local' beforehand");
             assertThat(quorums(api)).containsExactly("sloppy", "sloppy", "sloppy");
 
@@ -92,12 +94,15 @@ class UpgradeCommandTest {
 
             assertThat(quorums(api)).containsExactly("strict", "strict", "sloppy");
             assertThat(api.getJson(UPGRADE).has("becomingStrict")).isFalse();
-            assertThat(cluster.run(0, "upgrade").assertSuccess()).contains("is final").doesNotContain("strict");
+            assertThat(cluster.run(0, "upgrade").assertSuccess())
+                    .contains("is final")
+                    .doesNotContain("strict");
         }
     }
 
     private static Stream<String> quorums(ApiClient api) {
-        return Stream.of("unset", "carts", "fast").map(bucket -> api.bucketProperties(bucket).path("quorum").asText());
+        return Stream.of("unset", "carts", "fast")
+                .map(bucket -> api.bucketProperties(bucket).path("quorum").asText());
     }
 
     @Test

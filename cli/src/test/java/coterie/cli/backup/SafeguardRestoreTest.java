@@ -150,7 +150,8 @@ class SafeguardRestoreTest {
             cluster.run(0, "backup", nodeBackup).assertSuccess();
             highest = nextFencingToken(cluster.api(0));
         }
-        CliResult.run("export-all", converted.toString(), "--from-backups=" + nodeBackup).assertSuccess();
+        CliResult.run("export-all", converted.toString(), "--from-backups=" + nodeBackup)
+                .assertSuccess();
         for (Path export : List.of(dump, converted)) {
             try (EmbeddedCluster cluster = start("from-" + export.getFileName())) {
                 cluster.run(0, "import-all", export).assertSuccess();

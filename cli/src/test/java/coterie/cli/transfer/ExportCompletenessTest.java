@@ -128,7 +128,8 @@ class ExportCompletenessTest {
             assertThat(cluster.run(0, "export", "accounts").assertSuccess()).hasLineCount(1);
 
             Path file = Files.writeString(directory.resolve("b.jsonl"), mixed.out());
-            assertThat(cluster.run(0, "import", "copy", file, "--w=all").err()).contains("3 stored");
+            assertThat(cluster.run(0, "import", "copy", file, "--w=all").err())
+                    .contains("3 stored");
             assertThat(cluster.run(0, "get", "copy", "k").assertSuccess()).contains("tea");
             assertThat(cluster.run(0, "get", "--strong", "copy", "k").assertSuccess())
                     .contains("milk");

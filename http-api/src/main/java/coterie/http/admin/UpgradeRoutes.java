@@ -86,8 +86,8 @@ public record UpgradeRoutes(
                         exchange.sendProblem(
                                 Problem.notReady(
                                         "the upgrade can no longer be rolled back, and becomes final by"
- + " itself once all members are up, and their"
- + " hints and repairs are done; see 'coterie status'"));
+                                                + " itself once all members are up, and their"
+                                                + " hints and repairs are done; see 'coterie status'"));
                     }
                 });
     }

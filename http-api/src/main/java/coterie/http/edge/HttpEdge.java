@@ -84,18 +84,13 @@ public final class HttpEdge {
         this.idleTimeout = limits.idleTimeout();
         this.meter = new RequestMeter(meters);
         this.admission = new AdmissionControl(cluster, meter);
-        this.sinks =
-                new RequestTelemetry.Sinks(
-                        meter,
-                        new UsageMeter(cluster),
-                        cluster,
-                        spans);
+        this.sinks = new RequestTelemetry.Sinks(meter, new UsageMeter(cluster), cluster, spans);
         this.clientQuotas = new ClientQuotas(limits, maxValueBytes, meters);
         RequestFilter filter =
                 new RequestFilter(
                         new BrowserGuard(access.localHostsOnly()),
                         new Authentication(vertx, cluster, access.rootTokens(), meters),
- new UnknownHeaders(headers));
+                        new UnknownHeaders(headers));
         this.routes = new RouterBuilder(vertx, sinks, filter);
     }
 

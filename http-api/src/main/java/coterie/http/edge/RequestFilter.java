@@ -5,8 +5,8 @@ import coterie.replication.membership.metadata.Grant;
 import io.vertx.core.http.HttpServerResponse;
 
 /**
- * The checks that every request passes before its endpoint: origin, header names, resource limits, authentication
- * and authorization.
+ * The checks that every request passes before its endpoint: origin, header names, resource limits,
+ * authentication and authorization.
  */
 public final class RequestFilter {
 

@@ -43,10 +43,7 @@ public final class RequestTelemetry {
 
     /** The telemetry sinks that all requests share. */
     record Sinks(
-            RequestMeter meter,
-            UsageMeter usage,
-            ClusterView cluster,
-            @Nullable Spans spans) {}
+            RequestMeter meter, UsageMeter usage, ClusterView cluster, @Nullable Spans spans) {}
 
     private final Sinks sinks;
     private final HttpServerRequest request;

@@ -8,7 +8,6 @@ import coterie.http.FakeStrongKeys;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Health;
 import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.Member;
@@ -31,7 +30,8 @@ class AvailabilityRouteTest {
     private static final NodeId N2 = new NodeId("n2");
     private static final NodeId N3 = new NodeId("n3");
     private static final String LIMITED = "a running replica is full or still refilling";
-    private static final Command SLOPPY_BUCKET = new Command.SetBucket("sloppy", BucketProperties.DEFAULT.withKind(Quorum.Kind.SLOPPY));
+    private static final Command SLOPPY_BUCKET =
+            new Command.SetBucket("sloppy", BucketProperties.DEFAULT.withKind(Quorum.Kind.SLOPPY));
 
     private final FakeStrongKeys strong = new FakeStrongKeys();
     @AutoClose private final ApiServer api = new ApiServer(3, strong);
@@ -165,7 +165,7 @@ class AvailabilityRouteTest {
     void fallbacksTakeWritesOnlyIfHintsAreEnabled(boolean areEnabled, int stoppedKinds) {
         try (ApiServer five = new ApiServer(5)) {
             five.store.areHintsEnabled = areEnabled;
- five.store.commit(SLOPPY_BUCKET);
+            five.store.commit(SLOPPY_BUCKET);
 
             assertThat(stopped(five.request("GET", "/v1/cluster/availability?without=n2").json()))
                     .filteredOn(line -> line.contains("sloppy writes"))

@@ -91,7 +91,8 @@ class QuorumTest {
     void quorumKindComesFromRequestAndDefaultsToBucket() {
         assertThat(resolve(3, null, Quorum.Kind.SLOPPY, QUORUM, BUCKET, 3))
                 .isEqualTo(new Quorum(3, 2, Quorum.Kind.SLOPPY));
-        assertThat(resolve(3, null, null, QUORUM, BucketProperties.DEFAULT, 3)) .isEqualTo(new Quorum(3, 2, Quorum.Kind.STRICT));
+        assertThat(resolve(3, null, null, QUORUM, BucketProperties.DEFAULT, 3))
+                .isEqualTo(new Quorum(3, 2, Quorum.Kind.STRICT));
     }
 
     @Test

@@ -68,14 +68,23 @@ class DefaultQuorumTest {
     }
 
     private Object range() {
-        KeyRange keys = new KeyRange("b", cluster.targetRing().partitioner().of(KEY), new byte[0], null, null, false);
+        KeyRange keys =
+                new KeyRange(
+                        "b",
+                        cluster.targetRing().partitioner().of(KEY),
+                        new byte[0],
+                        null,
+                        null,
+                        false);
         RangeRequest range = new RangeRequest(keys, 9, 999, null, TIMEOUT_NANOS);
         return send((store, listener) -> store.range(range, listener::accept));
     }
 
     /** n2 and n3 have acknowledged the value. Then n2 has lost its disk, and n3 is down. */
     private void leaveTheValueOnlyOnADeadNode() {
-        List.of("n2", "n3").forEach(node -> cluster.store(node, KEY, ShardFixture.siblingsWithCounter(1, VALUE), 3));
+        List.of("n2", "n3")
+                .forEach(node ->
+                        cluster.store(node, KEY, ShardFixture.siblingsWithCounter(1, VALUE), 3));
         cluster.crash("n3");
         cluster.crash("n2");
         cluster.wipe("n2");
@@ -84,11 +93,18 @@ class DefaultQuorumTest {
     }
 
     private static void assertFailsForN3(Object outcome) {
-        assertThat(outcome).isInstanceOfSatisfying(Failure.QuorumNotMet.class, failure -> {
-            assertThat(failure.outcome()).isEqualTo(Failure.Outcome.NOTHING_DONE);
-            assertThat(failure.received()).isLessThan(failure.required());
-            assertThat(failure.replicas()).anyMatch(report -> report.replica().node().equals(id("n3")) && report.state() == Failure.ReplicaState.UNREACHABLE);
-        });
+        assertThat(outcome)
+                .isInstanceOfSatisfying(
+                        Failure.QuorumNotMet.class,
+                        failure -> {
+                            assertThat(failure.outcome()).isEqualTo(Failure.Outcome.NOTHING_DONE);
+                            assertThat(failure.received()).isLessThan(failure.required());
+                            assertThat(failure.replicas())
+                                    .anyMatch(report ->
+                                            report.replica().node().equals(id("n3"))
+                                                    && report.state()
+                                                            == Failure.ReplicaState.UNREACHABLE);
+                        });
     }
 
     @Test
@@ -107,22 +123,38 @@ class DefaultQuorumTest {
     void deleteThatHasChosenLessIsPartial() {
         leaveTheValueOnlyOnADeadNode();
 
-        assertThat(List.of(write(Tombstone.TOMBSTONE, ReplicaCount.Symbolic.ONE, null), write(Tombstone.TOMBSTONE, null, Quorum.Kind.SLOPPY)))
-                .allMatch(outcome -> outcome instanceof WriteOutcome.Written written && written.isPartial());
+        assertThat(
+                        List.of(
+                                write(Tombstone.TOMBSTONE, ReplicaCount.Symbolic.ONE, null),
+                                write(Tombstone.TOMBSTONE, null, Quorum.Kind.SLOPPY)))
+                .allMatch(outcome ->
+                        outcome instanceof WriteOutcome.Written written && written.isPartial());
     }
 
     @Test
     void keyThatIsCorruptOnEveryReplicaCanBeDeleted() {
-        assertThat(write(VALUE, ReplicaCount.Symbolic.ALL, null)).isInstanceOf(WriteOutcome.Written.class);
+        assertThat(write(VALUE, ReplicaCount.Symbolic.ALL, null))
+                .isInstanceOf(WriteOutcome.Written.class);
         List.of("n1", "n2", "n3").forEach(node -> cluster.corrupt(node, KEY));
 
-        assertThat(write(Tombstone.TOMBSTONE, null, null)).isInstanceOfSatisfying(WriteOutcome.Written.class, written -> assertThat(written.isPartial()).isFalse());
+        assertThat(write(Tombstone.TOMBSTONE, null, null))
+                .isInstanceOfSatisfying(
+                        WriteOutcome.Written.class,
+                        written -> assertThat(written.isPartial()).isFalse());
     }
 
     @Test
     void readFailsWhileAWriteOfALowerEarlierWMayBeOnlyOnADeadNode() {
         BucketProperties defaults = BucketProperties.DEFAULT;
-        cluster.applyMetadata(new Command.SetBucket("b", new BucketProperties(3, defaults.r(), ReplicaCount.Symbolic.ONE, defaults.kind(), defaults.conflict())));
+        cluster.applyMetadata(
+                new Command.SetBucket(
+                        "b",
+                        new BucketProperties(
+                                3,
+                                defaults.r(),
+                                ReplicaCount.Symbolic.ONE,
+                                defaults.kind(),
+                                defaults.conflict())));
         cluster.crash("n3");
         cluster.advanceMillis(100);
         assertThat(read()).isInstanceOf(ReadOutcome.Read.class);
@@ -164,7 +196,10 @@ class DefaultQuorumTest {
     void twoDeadMembersOfALargeClusterKeepNoOtherFromBeingReady() {
         ScriptedCluster large = new ScriptedCluster(9, 64);
         large.advanceMillis(20_000);
-        List<String> dead = ScriptedCluster.primaries(large.targetRing(), KEY, 3).stream().map(node -> node.value()).toList();
+        List<String> dead =
+                ScriptedCluster.primaries(large.targetRing(), KEY, 3).stream()
+                        .map(node -> node.value())
+                        .toList();
         dead.subList(0, 2).forEach(large::crash);
         StartupReads reads = large.node(dead.getLast()).newStartupReads();
 

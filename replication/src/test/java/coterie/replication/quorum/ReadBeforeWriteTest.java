@@ -98,7 +98,10 @@ class ReadBeforeWriteTest {
                         new BucketProperties(
                                 3,
                                 ReplicaCount.Symbolic.ALL,
-                                ReplicaCount.Symbolic.ONE, Quorum.Kind.SLOPPY, BucketProperties.Conflict.SIBLINGS))); if (isSilent) {
+                                ReplicaCount.Symbolic.ONE,
+                                Quorum.Kind.SLOPPY,
+                                BucketProperties.Conflict.SIBLINGS)));
+        if (isSilent) {
             cluster.setMessageFilter((to, _) -> !to.value().equals("n3"));
         } else {
             cluster.crash("n3");

@@ -112,7 +112,8 @@ class ReadCheckFaultsTest {
     }
 
     @Test
-    void aWriteOnTheLastFallbacksIsUnknownWhileTheyAreCutOffAndThenMissed() { setKind(Quorum.Kind.SLOPPY);
+    void aWriteOnTheLastFallbacksIsUnknownWhileTheyAreCutOffAndThenMissed() {
+        setKind(Quorum.Kind.SLOPPY);
         List<String> side = nodes.subList(7, 9);
         side.forEach(cluster::isolate);
         assertThat(read(null)).isFalse();
@@ -135,7 +136,8 @@ class ReadCheckFaultsTest {
     }
 
     @Test
-    void aSilentPrimaryLeavesAStrictReadUnknownOnlyInASloppyBucket() { setKind(Quorum.Kind.SLOPPY);
+    void aSilentPrimaryLeavesAStrictReadUnknownOnlyInASloppyBucket() {
+        setKind(Quorum.Kind.SLOPPY);
         cluster.setMessageFilter((to, _) -> !to.value().equals(nodes.get(2)));
         var _ = read(Quorum.Kind.STRICT);
         assertThat(count().doubts().silentPrimary()).isOne();

@@ -1,7 +1,5 @@
 package coterie.replication.repair;
 
-import coterie.replication.transport.message.RepairRequest;
-import org.jspecify.annotations.Nullable;
 import static coterie.replication.testkit.ScriptedCluster.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,6 +17,7 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -36,6 +35,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -208,40 +208,48 @@ class MissedChangeTest {
         assertThat(((ReadOutcome.Read) read(running(), sloppy)).isPartial()).isFalse();
         assertThat(((ReadOutcome.Read) read(running(), sloppy.overlapping())).isPartial()).isTrue();
         assertThat(((ListOutcome.Listed) list(3, null)).isPartial()).isFalse();
- assertThat(((ListOutcome.Listed) list(4, Quorum.Kind.SLOPPY)).isPartial()).isTrue();
- assertThat(list(4, null)).isInstanceOf(Failure.NotReady.class).asString().contains(absent.value());
+        assertThat(((ListOutcome.Listed) list(4, Quorum.Kind.SLOPPY)).isPartial()).isTrue();
+        assertThat(list(4, null))
+                .isInstanceOf(Failure.NotReady.class)
+                .asString()
+                .contains(absent.value());
         assertThat(cluster.metadata().apply(setN(3)).rejection()).isNull();
         assertThat(cluster.metadata().apply(setN(4)).rejection()).isNotNull();
     }
 
     private ListOutcome list(int n, Quorum.@Nullable Kind kind) {
- ListRequest request = new ListRequest("b", new byte[0], null, 10, n, null, kind, TIMEOUT_NANOS);
- return await(listener -> cluster.node(running().value()).ordinaryKeys().list(request, listener));
- }
+        ListRequest request =
+                new ListRequest("b", new byte[0], null, 10, n, null, kind, TIMEOUT_NANOS);
+        return await(
+                listener -> cluster.node(running().value()).ordinaryKeys().list(request, listener));
+    }
 
- @Test
- void comparisonFromBeforeTheLastHandoverDoesNotCount() {
+    @Test
+    void comparisonFromBeforeTheLastHandoverDoesNotCount() {
         finishWithoutAbsentMember();
         cluster.setHasLeader(false);
         cluster.start(absent.value());
         confirmDrops();
         // The member has compared its partitions, and keeps trying to report that.
         cluster.advanceMillis(10_000);
-        cluster.join("n13"); cluster.start("n13");
+        cluster.join("n13");
+        cluster.start("n13");
         cluster.advanceRingChange();
         cluster.advanceRingChange();
         cluster.advanceMillis(10_000);
- assertThat(cluster.membership().pendingDrops()).isNotEmpty();
+        assertThat(cluster.membership().pendingDrops()).isNotEmpty();
 
- cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest));
-        List.copyOf(cluster.membership().pendingDrops().keySet()).forEach(member -> cluster.confirmDropped(member.value()));
+        cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest));
+        List.copyOf(cluster.membership().pendingDrops().keySet())
+                .forEach(member -> cluster.confirmDropped(member.value()));
         cluster.setHasLeader(true);
         cluster.advanceMillis(10_000);
 
-        assertThat(cluster.membership().missedChanges().uncomparedOn(absent)).contains(before.partitioner().of(key));
- }
+        assertThat(cluster.membership().missedChanges().uncomparedOn(absent))
+                .contains(before.partitioner().of(key));
+    }
 
- @Test
+    @Test
     void strictReadFailsUntilTheMemberHasCaughtUpDespiteACrash() {
         finishWithoutAbsentMember();
         cluster.setHasLeader(false);

@@ -1,12 +1,12 @@
 package coterie.replication.repair;
 
-import coterie.replication.api.Quorum;
 import static coterie.replication.testkit.ScriptedCluster.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
 import coterie.replication.api.Lag;
 import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
@@ -152,7 +152,15 @@ class OrdinaryLagTest {
                 .put(
                         new PutRequest(
                                 KEY,
-                                new Content("a/b", new byte[1]), null, null, null, Quorum.Kind.SLOPPY, 1_000_000_000L), _ -> {}); cluster.advanceMillis(2_000); assertThat(cluster.engine(fallback).hintBacklogs()).hasSize(1);
+                                new Content("a/b", new byte[1]),
+                                null,
+                                null,
+                                null,
+                                Quorum.Kind.SLOPPY,
+                                1_000_000_000L),
+                        _ -> {});
+        cluster.advanceMillis(2_000);
+        assertThat(cluster.engine(fallback).hintBacklogs()).hasSize(1);
 
         cluster.crash(fallback);
         cluster.wipe(fallback);

@@ -186,23 +186,26 @@ class ReturnCheckTest {
     }
 
     @Test
- void copyThatHasHeardOfALaterPurgeSharesNothingUntilEveryWitnessHasReplied() {
-   Progress timedOut = new Progress(99 * SECOND, false, false, false);
-   // A member with a new disk knows of the purge, but remembers no run of this node.
-   List<Reply> replies = List.of(reply(N3, new ProcessRun(0, 0, 0, 0), 2_000));
-   Members members = members(List.of(N2, N3), null);
+    void copyThatHasHeardOfALaterPurgeSharesNothingUntilEveryWitnessHasReplied() {
+        Progress timedOut = new Progress(99 * SECOND, false, false, false);
+        // A member with a new disk knows of the purge, but remembers no run of this node.
+        List<Reply> replies = List.of(reply(N3, new ProcessRun(0, 0, 0, 0), 2_000));
+        Members members = members(List.of(N2, N3), null);
 
-   Verdict waiting = check("copy").verdict(replies, members, timedOut);
-   Verdict withoutPurge = check("copy").verdict(List.of(reply(N3, OWN, 0)), members, timedOut);
-   Verdict trusted = check("copy").verdict(replies, members, new Progress(99 * SECOND, true, false, false));
+        Verdict waiting = check("copy").verdict(replies, members, timedOut);
+        Verdict withoutPurge = check("copy").verdict(List.of(reply(N3, OWN, 0)), members, timedOut);
+        Verdict trusted =
+                check("copy")
+                        .verdict(replies, members, new Progress(99 * SECOND, true, false, false));
 
-   assertThat(waiting.action()).isEqualTo(Action.HOLD);
-   assertThat(waiting.isQuarantined()).isTrue();
-   assertThat(withoutPurge.isQuarantined()).isFalse();
-   assertThat(trusted.isQuarantined()).isFalse();
- }
+        assertThat(waiting.action()).isEqualTo(Action.HOLD);
+        assertThat(waiting.isQuarantined()).isTrue();
+        assertThat(withoutPurge.isQuarantined()).isFalse();
+        assertThat(trusted.isQuarantined()).isFalse();
+    }
 
- @Test void oneWitnessEndsTheWaitOfACopyButNotOfARefusedDirectory() {
+    @Test
+    void oneWitnessEndsTheWaitOfACopyButNotOfARefusedDirectory() {
         List<Reply> replies = List.of(reply(N2, LATER, 0));
         Progress timedOut = new Progress(9 * SECOND, false, false, false);
 

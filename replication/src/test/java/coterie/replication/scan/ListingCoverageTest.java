@@ -1,6 +1,5 @@
 package coterie.replication.scan;
 
-import coterie.replication.api.Quorum;
 import static coterie.replication.testkit.ScriptedCluster.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +8,7 @@ import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReplicaCount;
@@ -51,7 +51,7 @@ class ListingCoverageTest {
     private final List<String> replicas = replicasOf(KEY);
     private String coordinator = replicas.get(2);
     private Quorum.@Nullable Kind kind;
- private long timeoutNanos = 5_000_000_000L;
+    private long timeoutNanos = 5_000_000_000L;
 
     /** The simulated duration of the last request. */
     private int waitedMillis;
@@ -244,10 +244,13 @@ class ListingCoverageTest {
         fail(how, replicas.subList(0, 2));
         timeoutNanos = 50_000_000;
 
- assertThat(list(null, null, null, 1)).isInstanceOfSatisfying(Failure.QuorumNotMet.class, failure -> assertThat(failure.required()).isEqualTo(2));
+        assertThat(list(null, null, null, 1))
+                .isInstanceOfSatisfying(
+                        Failure.QuorumNotMet.class,
+                        failure -> assertThat(failure.required()).isEqualTo(2));
 
- kind = Quorum.Kind.SLOPPY;
- ListOutcome.Listed page = list(null, null);
+        kind = Quorum.Kind.SLOPPY;
+        ListOutcome.Listed page = list(null, null);
 
         assertThat(page.keys()).hasSize(1);
         assertThat(page.isPartial()).isTrue();
@@ -291,35 +294,40 @@ class ListingCoverageTest {
         cluster.setMessageFilter((to, message) ->
                 !(message instanceof PeerRequest.Read) || !to.value().equals(replicas.getFirst()));
 
-        ListOutcome.Listed page = list(null, null); assertThat(page.keys()).hasSize(1); assertThat(page.isPartial()).isFalse();
- kind = Quorum.Kind.SLOPPY;
- assertThat(list(null, null).isPartial()).isTrue();
- cluster.advanceMillis(7_000); assertThat(range(null).coverage()).isEqualTo(withoutFirst(false)); }
+        ListOutcome.Listed page = list(null, null);
+        assertThat(page.keys()).hasSize(1);
+        assertThat(page.isPartial()).isFalse();
+        kind = Quorum.Kind.SLOPPY;
+        assertThat(list(null, null).isPartial()).isTrue();
+        cluster.advanceMillis(7_000);
+        assertThat(range(null).coverage()).isEqualTo(withoutFirst(false));
+    }
 
- @Test
- void deletedKeyIsNotListedIfAReplicaWithTheDeleteFailsAfterItsPage() {
-   store(KEY, DELETED, 3, 0, 1);
-   store(KEY, VALUE, 3, 2);
-   cluster.setMessageFilter((to, message) -> !(message instanceof PeerRequest.Read) || !to.value().equals(replicas.getFirst()));
+    @Test
+    void deletedKeyIsNotListedIfAReplicaWithTheDeleteFailsAfterItsPage() {
+        store(KEY, DELETED, 3, 0, 1);
+        store(KEY, VALUE, 3, 2);
+        cluster.setMessageFilter((to, message) ->
+                !(message instanceof PeerRequest.Read) || !to.value().equals(replicas.getFirst()));
 
-   assertThat(list(null, null, null, 9)).isEqualTo(new ListOutcome.Listed(List.of(), null));
- }
+        assertThat(list(null, null, null, 9)).isEqualTo(new ListOutcome.Listed(List.of(), null));
+    }
 
- @Test
- void pageEndsBeforeTheFirstKeyThatCannotBeChecked() {
-   Key later = ShardFixture.key(1);
-   store(KEY, VALUE, 3, 0, 1, 2);
-   store(later, DELETED, 3, 0, 1);
-   store(later, VALUE, 3, 2);
-   cluster.setMessageFilter((_, message) -> !(message instanceof PeerRequest.Read));
+    @Test
+    void pageEndsBeforeTheFirstKeyThatCannotBeChecked() {
+        Key later = ShardFixture.key(1);
+        store(KEY, VALUE, 3, 0, 1, 2);
+        store(later, DELETED, 3, 0, 1);
+        store(later, VALUE, 3, 2);
+        cluster.setMessageFilter((_, message) -> !(message instanceof PeerRequest.Read));
 
-   ListOutcome.Listed page = (ListOutcome.Listed) list(null, null, null, 9);
+        ListOutcome.Listed page = (ListOutcome.Listed) list(null, null, null, 9);
 
-   assertThat(page.keys()).containsExactly(KEY.bytes());
-   assertThat(page.isPartial()).isFalse();
-   assertThat(page.next()).isEqualTo(KEY.bytes());
-   assertThat(list(null, null, page.next(), 9)).isInstanceOf(Failure.class);
- }
+        assertThat(page.keys()).containsExactly(KEY.bytes());
+        assertThat(page.isPartial()).isFalse();
+        assertThat(page.next()).isEqualTo(KEY.bytes());
+        assertThat(list(null, null, page.next(), 9)).isInstanceOf(Failure.class);
+    }
 
     @Test
     void ringChangeDuringTheCheckRestartsThePage() {

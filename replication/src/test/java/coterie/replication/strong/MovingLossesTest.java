@@ -1,12 +1,12 @@
 package coterie.replication.strong;
 
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.api.BucketProperties;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Losses;
 import coterie.replication.api.Quorum;
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.RepairRequest;
@@ -160,7 +160,7 @@ class MovingLossesTest extends LossScenario {
 
     @Test
     void sloppyBucketCanBeDroppedWhileTheOnlyCopyThatMayBeIntactIsDown() {
- cluster.applyMetadata(new Command.SetBucket(KEY.bucket(), BucketProperties.SLOPPY_DEFAULT));
+        cluster.applyMetadata(new Command.SetBucket(KEY.bucket(), BucketProperties.SLOPPY_DEFAULT));
         put(KEY, VALUE, 3, Quorum.Kind.STRICT);
         List.of(second, third).forEach(node -> cluster.corrupt(node, KEY));
         cluster.crash(owner);

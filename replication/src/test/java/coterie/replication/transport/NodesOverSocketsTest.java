@@ -78,7 +78,10 @@ class NodesOverSocketsTest {
     private List<StartedNode> startAll() throws Exception {
         List<StartedNode> nodes = List.of(start(N1), start(N2), start(N3));
         for (StartedNode node : nodes) {
-            awaitConnected(node, 2); Await.until("the new node is verified", node.node()::isVerified); } return nodes;
+            awaitConnected(node, 2);
+            Await.until("the new node is verified", node.node()::isVerified);
+        }
+        return nodes;
     }
 
     private static void awaitConnected(StartedNode node, int peers) throws Exception {

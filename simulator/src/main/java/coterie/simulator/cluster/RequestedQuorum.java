@@ -94,17 +94,24 @@ record RequestedQuorum(
                 };
         Quorum.Kind kind =
                 switch (random.nextInt(4)) {
-                    case 0, 1 -> Quorum.Kind.SLOPPY; case 2 -> Quorum.Kind.STRICT; default -> null;
+                    case 0, 1 -> Quorum.Kind.SLOPPY;
+                    case 2 -> Quorum.Kind.STRICT;
+                    default -> null;
                 };
         return of(n, count, kind, resolvedN);
     }
 
     /** Returns an equivalent quorum for a cluster whose default may still be sloppy. */
- RequestedQuorum withExplicitKind() {
-   return new RequestedQuorum(n, count, kind != null ? kind : BucketProperties.DEFAULT.kind(), resolvedN, required);
- }
+    RequestedQuorum withExplicitKind() {
+        return new RequestedQuorum(
+                n,
+                count,
+                kind != null ? kind : BucketProperties.DEFAULT.kind(),
+                resolvedN,
+                required);
+    }
 
- /** Returns an equivalent quorum that does not depend on the bucket's properties. */
+    /** Returns an equivalent quorum that does not depend on the bucket's properties. */
     RequestedQuorum withExplicitDefaults() {
         return new RequestedQuorum(
                 resolvedN,

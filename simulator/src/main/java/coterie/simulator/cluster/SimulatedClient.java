@@ -1,10 +1,10 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.version.CausalContext;
@@ -204,8 +204,10 @@ final class SimulatedClient {
         if (cluster.scenario().hasRegions() && random.nextInt(3) == 0) {
             quorum = quorum.asLocal();
         }
-        if (!cluster.scenario().churn().versions().initial().isAtLeast(ClusterVersion.V0_10)) { quorum = quorum.withExplicitKind(); }
- return cluster.scenario().churn().changesBucketProperties()
+        if (!cluster.scenario().churn().versions().initial().isAtLeast(ClusterVersion.V0_10)) {
+            quorum = quorum.withExplicitKind();
+        }
+        return cluster.scenario().churn().changesBucketProperties()
                 ? quorum.withExplicitDefaults()
                 : quorum;
     }

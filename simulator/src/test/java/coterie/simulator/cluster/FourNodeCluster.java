@@ -53,10 +53,11 @@ final class FourNodeCluster {
     }
 
     FourNodeCluster(ExpiryFault fault, Scenario.RepairConfig repair) {
- this(fault, repair, Scenario.forScript(1, 0, 0, PlantedFault.NONE).churn());
- }
+        this(fault, repair, Scenario.forScript(1, 0, 0, PlantedFault.NONE).churn());
+    }
 
- FourNodeCluster(ExpiryFault fault, Scenario.RepairConfig repair, MembershipChurn churn) { Scenario base = Scenario.forScript(1, 0, 0, PlantedFault.NONE);
+    FourNodeCluster(ExpiryFault fault, Scenario.RepairConfig repair, MembershipChurn churn) {
+        Scenario base = Scenario.forScript(1, 0, 0, PlantedFault.NONE);
         Scenario scenario =
                 new Scenario(
                         base.seed(),
@@ -71,7 +72,8 @@ final class FourNodeCluster {
                         Scenario.NetworkFaults.NONE,
                         base.nodeFailures(),
                         LatencyModel.STEADY,
-                        repair, churn,
+                        repair,
+                        churn,
                         base.fault());
         this.fault = fault;
         this.simulation =

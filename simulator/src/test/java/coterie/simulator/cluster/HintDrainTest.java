@@ -18,17 +18,28 @@ import org.junit.jupiter.api.Test;
 
 /** The upgrade that makes buckets strict, while a write is on one primary and in a hint. */
 class HintDrainTest {
-    private final FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE, Scenario.RepairConfig.DEFAULT, MembershipChurn.fixedRing(new VersionPlan(ClusterVersion.V0_9, false)));
+    private final FourNodeCluster cluster =
+            new FourNodeCluster(
+                    ExpiryFault.NONE,
+                    Scenario.RepairConfig.DEFAULT,
+                    MembershipChurn.fixedRing(new VersionPlan(ClusterVersion.V0_9, false)));
 
     private Object write(String name) {
-        PutRequest put = new PutRequest(KEY, NamedValues.create(name, 0), null, null, null, null, TIMEOUT_NANOS);
-        return cluster.sendAndAwait(listener -> cluster.node(0).ordinaryKeys().put(put, listener::accept));
+        PutRequest put =
+                new PutRequest(
+                        KEY, NamedValues.create(name, 0), null, null, null, null, TIMEOUT_NANOS);
+        return cluster.sendAndAwait(
+                listener -> cluster.node(0).ordinaryKeys().put(put, listener::accept));
     }
 
     /** Keeps records away from the second and the third primary. */
     private void blockTwoPrimaries() {
-        cluster.interceptor.dropFilter = (to, message) -> (message instanceof WriteRequest || message instanceof RepairRequest)
-                && (to.equals(cluster.node(1).self()) || to.equals(cluster.node(2).self()) || message instanceof RepairRequest);
+        cluster.interceptor.dropFilter =
+                (to, message) ->
+                        (message instanceof WriteRequest || message instanceof RepairRequest)
+                                && (to.equals(cluster.node(1).self())
+                                        || to.equals(cluster.node(2).self())
+                                        || message instanceof RepairRequest);
     }
 
     @Test
@@ -41,7 +52,8 @@ class HintDrainTest {
 
         assertThat(cluster.node(0).metadata().version()).isEqualTo(ClusterVersion.V0_10);
         assertThat(cluster.node(0).metadata().isUpgradeFinal()).isFalse();
-        assertThat(cluster.node(0).metadata().bucket(KEY.bucket()).kind()).isEqualTo(Quorum.Kind.SLOPPY);
+        assertThat(cluster.node(0).metadata().bucket(KEY.bucket()).kind())
+                .isEqualTo(Quorum.Kind.SLOPPY);
 
         cluster.interceptor.dropFilter = (_, _) -> false;
         for (int step = 0; step < 12_000 && !cluster.node(1).metadata().isUpgradeFinal(); step++) {
@@ -49,10 +61,15 @@ class HintDrainTest {
         }
         cluster.machines.getFirst().crash();
 
-        assertThat(cluster.node(1).metadata().bucket(KEY.bucket()).kind()).isEqualTo(Quorum.Kind.STRICT);
+        assertThat(cluster.node(1).metadata().bucket(KEY.bucket()).kind())
+                .isEqualTo(Quorum.Kind.STRICT);
         GetRequest get = new GetRequest(KEY, null, null, null, null, TIMEOUT_NANOS);
-        assertThat(cluster.sendAndAwait(listener -> cluster.node(1).ordinaryKeys().get(get, listener::accept)))
-                .isInstanceOfSatisfying(ReadOutcome.Read.class, read -> assertThat(read.siblings().values()).hasSize(1));
+        assertThat(
+                        cluster.sendAndAwait(listener ->
+                                cluster.node(1).ordinaryKeys().get(get, listener::accept)))
+                .isInstanceOfSatisfying(
+                        ReadOutcome.Read.class,
+                        read -> assertThat(read.siblings().values()).hasSize(1));
     }
 
     @Test

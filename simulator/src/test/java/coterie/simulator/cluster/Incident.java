@@ -12,14 +12,14 @@ enum Incident {
     STUTTER,
     CRASH,
 
- /** The node crashes, and starts again with empty disks. */
- NEW_DISK,
+    /** The node crashes, and starts again with empty disks. */
+    NEW_DISK,
 
- /** The node crashes, and another takes its place. */
- REPLACEMENT,
- RESTART,
+    /** The node crashes, and another takes its place. */
+    REPLACEMENT,
+    RESTART,
 
- /** Another node joins. */
+    /** Another node joins. */
     JOIN,
     LEAVE,
     /** Another node asks to join, and must wait until the disk is repaired. */

@@ -1,12 +1,12 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.ListRequest;
 import static coterie.simulator.cluster.FourNodeCluster.KEY;
 import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
+import coterie.replication.api.ListRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
@@ -45,31 +45,36 @@ class LostLeaseTest {
     }
 
     @Test
- void requestsThroughANodeThatWasPausedWaitForItsNewLease() {
-   FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
-   for (int node = 0; node < cluster.machines.size(); node++) {
-     cluster.machines.get(node).process().suspend(15_000 * Scenario.MILLIS);
-     cluster.advanceMillis(15_000);
+    void requestsThroughANodeThatWasPausedWaitForItsNewLease() {
+        FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+        for (int node = 0; node < cluster.machines.size(); node++) {
+            cluster.machines.get(node).process().suspend(15_000 * Scenario.MILLIS);
+            cluster.advanceMillis(15_000);
 
-     cluster.put(node, NamedValues.create("v" + node, 0), null, 2);
-     cluster.advanceMillis(5_000);
-   }
- }
+            cluster.put(node, NamedValues.create("v" + node, 0), null, 2);
+            cluster.advanceMillis(5_000);
+        }
+    }
 
- @Test
- void nodeWithoutALeaseNamesTheVotersThatItCannotReach() {
-   FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
-   List<NodeId> others = cluster.node(0).metadataLog().voters().stream().filter(voter -> !voter.equals(cluster.node(0).self())).toList();
-   others.forEach(voter -> cluster.simulation.machine(voter).crash());
-   cluster.advanceMillis(15_000);
+    @Test
+    void nodeWithoutALeaseNamesTheVotersThatItCannotReach() {
+        FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);
+        List<NodeId> others =
+                cluster.node(0).metadataLog().voters().stream()
+                        .filter(voter -> !voter.equals(cluster.node(0).self()))
+                        .toList();
+        others.forEach(voter -> cluster.simulation.machine(voter).crash());
+        cluster.advanceMillis(15_000);
 
-   ListRequest list = new ListRequest(KEY.bucket(), new byte[0], null, 10, TIMEOUT_NANOS);
-   Object outcome = cluster.sendAndAwait(listener -> cluster.node(0).ordinaryKeys().list(list, listener::accept));
+        ListRequest list = new ListRequest(KEY.bucket(), new byte[0], null, 10, TIMEOUT_NANOS);
+        Object outcome =
+                cluster.sendAndAwait(
+                        listener -> cluster.node(0).ordinaryKeys().list(list, listener::accept));
 
-   assertThat(outcome).isEqualTo(new Failure.NoLease(cluster.node(0).self(), others));
- }
+        assertThat(outcome).isEqualTo(new Failure.NoLease(cluster.node(0).self(), others));
+    }
 
- /** Missing or stale cluster time makes the verdict degraded. */
+    /** Missing or stale cluster time makes the verdict degraded. */
     @Test
     void votersThatCannotVoteAreReportedOnceTheyAreAMajority() {
         FourNodeCluster cluster = new FourNodeCluster(ExpiryFault.NONE);

@@ -343,8 +343,10 @@ final class PlainClient {
 
     private void recordWrite(Intent intent, Response response, boolean isPartial) {
         sender.log(intent.key(), intent, response);
- if (response.outcome() instanceof WriteOutcome.Written written && !intent.lowersW()) { oracle.checkComplete(intent.key(), response.request(), written.isPartial()); }
- switch (response.outcome()) {
+        if (response.outcome() instanceof WriteOutcome.Written written && !intent.lowersW()) {
+            oracle.checkComplete(intent.key(), response.request(), written.isPartial());
+        }
+        switch (response.outcome()) {
             case WriteOutcome.Written written ->
                     oracle.recordWrite(
                             intent,
@@ -469,8 +471,10 @@ final class PlainClient {
                         .filter(key -> partitioner.of(key).equals(keys.partition()))
                         .toList(),
                 List.of(keys.partition()));
-        if (response.outcome() instanceof RangeOutcome.Page page) { oracle.checkComplete(null, response.request(), page.coverage().isPartial()); }
- if (response.outcome() instanceof RangeOutcome.Page page && !page.coverage().isPartial()) {
+        if (response.outcome() instanceof RangeOutcome.Page page) {
+            oracle.checkComplete(null, response.request(), page.coverage().isPartial());
+        }
+        if (response.outcome() instanceof RangeOutcome.Page page && !page.coverage().isPartial()) {
             Map<Key, ReadOutcome.Read> reads = new TreeMap<>();
             page.entries().forEach(entry -> reads.put(entry.key(), entry.ordinaryValue()));
             for (Key key : keysOfPage(bucket, keys.prefix(), null, page.next())) {
@@ -526,8 +530,10 @@ final class PlainClient {
                     response.outcome(),
                     List.of(),
                     timeline.cluster.partitioner().all());
-            if (response.outcome() instanceof ListOutcome.Listed page) { oracle.checkComplete(null, response.request(), page.isPartial()); }
- if (!(response.outcome() instanceof ListOutcome.Listed page) || page.isPartial()) {
+            if (response.outcome() instanceof ListOutcome.Listed page) {
+                oracle.checkComplete(null, response.request(), page.isPartial());
+            }
+            if (!(response.outcome() instanceof ListOutcome.Listed page) || page.isPartial()) {
                 return;
             }
             for (Key key : keysOfPage(bucket, list.prefix(), after, page.next())) {
@@ -599,8 +605,14 @@ final class PlainClient {
                                         new PrefixDelete.Done(false, page.coverage()));
                 sender.log(key, "prefix delete", response);
                 hasFailed |= !(response.outcome() instanceof PrefixDelete.Done);
-                if (response.outcome() instanceof PrefixDelete.Done done) { oracle.checkComplete(key, listing.request(), done.coverage().isPartial() && response.request().promisesOverlap()); }
- boolean isClean = response.outcome() instanceof PrefixDelete.Done done
+                if (response.outcome() instanceof PrefixDelete.Done done) {
+                    oracle.checkComplete(
+                            key,
+                            listing.request(),
+                            done.coverage().isPartial() && response.request().promisesOverlap());
+                }
+                boolean isClean =
+                        response.outcome() instanceof PrefixDelete.Done done
                                 && !done.coverage().isPartial();
                 if (store.outcomes.containsKey(key)) {
                     recordWrite(

@@ -71,7 +71,8 @@ record PlainDraw(
             actions.remove(Action.ACCEPT_LOSS);
         }
         BucketProperties bucket =
-                random.nextInt(6) < 2 ? BucketProperties.DEFAULT
+                random.nextInt(6) < 2
+                        ? BucketProperties.DEFAULT
                         : properties(drawN(random), random);
         return new PlainDraw(
                 scenario,

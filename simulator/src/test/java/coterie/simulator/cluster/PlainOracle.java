@@ -52,10 +52,12 @@ final class PlainOracle {
         SLOPPY_READ,
         /** A listing or prefix delete that is not partial finds exactly the live keys. */
         LISTING,
-        /** With a strict or local quorum and W + R > N, a request fails instead of being partial. */
- NEVER_PARTIAL,
+        /**
+         * With a strict or local quorum and W + R > N, a request fails instead of being partial.
+         */
+        NEVER_PARTIAL,
 
- /** While the cluster is safe, the latest state survives the loss of any one node. */
+        /** While the cluster is safe, the latest state survives the loss of any one node. */
         SAFE,
         /** A request succeeds if enough nodes have been healthy for long enough. */
         AVAILABLE,
@@ -79,7 +81,8 @@ final class PlainOracle {
             return this == NO_SILENT_LOSS
                     || this == NO_FALSE_LOSS
                     || this == REPLACED
-                    || this == NEVER_PARTIAL || this == ONE_ATTEMPT;
+                    || this == NEVER_PARTIAL
+                    || this == ONE_ATTEMPT;
         }
     }
 
@@ -172,15 +175,18 @@ final class PlainOracle {
     }
 
     /** For a request that names no lower N, R or W than the bucket's. */
- void checkComplete(@Nullable Key key, PlainRequest request, boolean isPartial) {
-   if (request.promisesOverlap() && PlainDraw.ownN(request.bucketName()) == null) {
-     if (isPartial) { throw new Violated(Check.NEVER_PARTIAL, key, "is partial with " + request.settings()); }
-     checkCounts.merge(Check.NEVER_PARTIAL, 1, Integer::sum);
-   }
- }
+    void checkComplete(@Nullable Key key, PlainRequest request, boolean isPartial) {
+        if (request.promisesOverlap() && PlainDraw.ownN(request.bucketName()) == null) {
+            if (isPartial) {
+                throw new Violated(
+                        Check.NEVER_PARTIAL, key, "is partial with " + request.settings());
+            }
+            checkCounts.merge(Check.NEVER_PARTIAL, 1, Integer::sum);
+        }
+    }
 
- void checkRead(Key key, PlainRequest request, ReadOutcome.Read read) {
-   checkComplete(key, request, read.isPartial());
+    void checkRead(Key key, PlainRequest request, ReadOutcome.Read read) {
+        checkComplete(key, request, read.isPartial());
         checkRead(
                 key,
                 request,

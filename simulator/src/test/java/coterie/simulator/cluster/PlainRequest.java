@@ -78,11 +78,12 @@ record PlainRequest(
     }
 
     /** Whether only primaries count and R + W > N, whichever properties the node has used. */
- boolean promisesOverlap() {
-   return !mayBeSloppy() && settings().stream().allMatch(setting -> setting.r + setting.w > setting.n);
- }
+    boolean promisesOverlap() {
+        return !mayBeSloppy()
+                && settings().stream().allMatch(setting -> setting.r + setting.w > setting.n);
+    }
 
- boolean mayBeSloppy() {
+    boolean mayBeSloppy() {
         return kind == null && buckets().anyMatch(bucket -> bucket.kind() == Quorum.Kind.SLOPPY);
     }
 

@@ -150,12 +150,18 @@ final class PlainWrite {
     void checkHints() {
         if (exemptions.contains(Exemption.HINTED)
                 && holders.stream().noneMatch(this::hasLostCopyOn)
-                && (predatesFinalUpgrade() || fallbacks.stream().allMatch(machine -> machine.disks().hintCount() == 0))) { exemptions.remove(Exemption.HINTED); } }
+                && (predatesFinalUpgrade()
+                        || fallbacks.stream()
+                                .allMatch(machine -> machine.disks().hintCount() == 0))) {
+            exemptions.remove(Exemption.HINTED);
+        }
+    }
 
- /** The upgrade that makes buckets strict vouches for the sloppy writes from before it. */
- private boolean predatesFinalUpgrade() {
-   return !request.states().getFirst().supports(ClusterVersion.V0_10) && timeline.metadata().isStrictByDefault();
- }
+    /** The upgrade that makes buckets strict vouches for the sloppy writes from before it. */
+    private boolean predatesFinalUpgrade() {
+        return !request.states().getFirst().supports(ClusterVersion.V0_10)
+                && timeline.metadata().isStrictByDefault();
+    }
 
     void onSafe() {
         review();

@@ -209,17 +209,17 @@ final class SickNodeCheck implements Interceptor {
                 sick.start();
             }
             case NEW_DISK -> {
- faultTimesNanos.add(now());
- sick.crash();
- sick.wipe(IntStream.range(0, sick.shardCount()).boxed().toList());
- advance(CALM_MILLIS);
- sick.start();
- }
- case REPLACEMENT -> {
- faultTimesNanos.add(now());
- script.replace(sick.id().value(), "n5", true);
- }
- case RESTART -> restart();
+                faultTimesNanos.add(now());
+                sick.crash();
+                sick.wipe(IntStream.range(0, sick.shardCount()).boxed().toList());
+                advance(CALM_MILLIS);
+                sick.start();
+            }
+            case REPLACEMENT -> {
+                faultTimesNanos.add(now());
+                script.replace(sick.id().value(), "n5", true);
+            }
+            case RESTART -> restart();
             case JOIN -> script.join("n5");
             case LEAVE -> script.leave(sick.id().value());
             case ALL_DISKS_SLOW -> {

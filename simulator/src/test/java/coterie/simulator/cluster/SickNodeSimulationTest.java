@@ -30,7 +30,16 @@ class SickNodeSimulationTest {
 
     /** The other faults of one node are in the {@link SicknessMatrix}, or in the next test. */
     @ParameterizedTest
-    @EnumSource(names = {"FAILED_DISK", "CRASH", "NEW_DISK", "REPLACEMENT", "RESTART", "JOIN", "ALL_DISKS_SLOW"})
+    @EnumSource(
+            names = {
+                "FAILED_DISK",
+                "CRASH",
+                "NEW_DISK",
+                "REPLACEMENT",
+                "RESTART",
+                "JOIN",
+                "ALL_DISKS_SLOW"
+            })
     @Tag("ci")
     void clientsDoNotNoticeASickLeader(Incident incident) {
         run(incident, new Seeds(1, 1));

@@ -68,25 +68,25 @@ final class OwnKeysLoad implements AutoCloseable {
 
     void start(int workersPerClient) throws IOException {
         String urls = String.join(",", cluster.url(0), cluster.url(1), cluster.url(2));
-            for (Map.Entry<String, String> command : COMMANDS.entrySet()) {
-                String name = command.getKey();
-                List<String> workers =
-                        IntStream.range(0, workersPerClient).mapToObj(i -> name + "-" + i).toList();
-                workers.forEach(worker -> keysByWorker.put(worker, new ConcurrentLinkedQueue<>()));
-                Process process =
-                        shell.command(
-                                        String.join(
-                                                " ",
-                                                "exec",
-                                                command.getValue(),
-                                                urls,
-                                                String.join(" ", workers)))
-                                .redirectError(log(name).toFile())
-                                .start();
-                programs.put(name, process);
-                Thread.ofPlatform()
-                        .daemon()
-                        .start(() -> process.inputReader(UTF_8).lines().forEach(this::record));
+        for (Map.Entry<String, String> command : COMMANDS.entrySet()) {
+            String name = command.getKey();
+            List<String> workers =
+                    IntStream.range(0, workersPerClient).mapToObj(i -> name + "-" + i).toList();
+            workers.forEach(worker -> keysByWorker.put(worker, new ConcurrentLinkedQueue<>()));
+            Process process =
+                    shell.command(
+                                    String.join(
+                                            " ",
+                                            "exec",
+                                            command.getValue(),
+                                            urls,
+                                            String.join(" ", workers)))
+                            .redirectError(log(name).toFile())
+                            .start();
+            programs.put(name, process);
+            Thread.ofPlatform()
+                    .daemon()
+                    .start(() -> process.inputReader(UTF_8).lines().forEach(this::record));
         }
         awaitProgress();
     }

@@ -294,7 +294,11 @@ class ReadmeGuaranteesTest {
             if (configuredBuckets.add(each.bucket()) && !each.equals(new Settings(UNSET, 2, 2))) {
                 List<String> command =
                         new ArrayList<>(
-                                List.of("bucket", each.bucket(), "--r=" + each.r(), "--w=" + each.w()));
+                                List.of(
+                                        "bucket",
+                                        each.bucket(),
+                                        "--r=" + each.r(),
+                                        "--w=" + each.w()));
                 if (!each.quorum().equals(UNSET)) {
                     command.add("--quorum=" + each.quorum());
                 }

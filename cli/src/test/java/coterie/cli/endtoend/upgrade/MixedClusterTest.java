@@ -170,7 +170,8 @@ class MixedClusterTest {
         cluster.kill(1);
         cluster.setClassPath(1, releasedClassPath);
         cluster.launch(1);
-        assertThat(Objects.requireNonNull(cluster.process(1)).nextLine()).contains("supports only formats up to " + RELEASED_VERSION.directoryFormat());
+        assertThat(Objects.requireNonNull(cluster.process(1)).nextLine())
+                .contains("supports only formats up to " + RELEASED_VERSION.directoryFormat());
     }
 
     private void assertImportAndExportAgree(PartitionableCluster cluster, int old, int upgraded)

@@ -129,7 +129,8 @@ final class RecordedResponses {
     void assertHintedWritesAreKept() {
         assertThat(entries("hinted"))
                 .isNotEmpty()
-                .allSatisfy(path -> assertValue(path.asText(), Map.of("Coterie-R", "all"), "hinted"));
+                .allSatisfy(
+                        path -> assertValue(path.asText(), Map.of("Coterie-R", "all"), "hinted"));
     }
 
     /** The feed's cursor expires 90 days after it was recorded. */

@@ -42,11 +42,20 @@ class ClusterVersionTest {
         ClusterMetadata version09 =
                 apply(version08, new Command.Upgrade(ClusterVersion.V0_9, Epoch.FIRST));
 
-        ClusterMetadata version010 = apply(version09, new Command.Upgrade(ClusterVersion.V0_10, Epoch.FIRST));
- List<ClusterMetadata> states =
+        ClusterMetadata version010 =
+                apply(version09, new Command.Upgrade(ClusterVersion.V0_10, Epoch.FIRST));
+        List<ClusterMetadata> states =
                 List.of(
-                        INITIAL, version02, version03, version04, version05, version06, version07,
-                        version08, version09, version010);
+                        INITIAL,
+                        version02,
+                        version03,
+                        version04,
+                        version05,
+                        version06,
+                        version07,
+                        version08,
+                        version09,
+                        version010);
         assertThat(states).map(ClusterMetadata::version).containsExactly(ClusterVersion.values());
         assertThat(states)
                 .map(MetadataCodec::formatOf)

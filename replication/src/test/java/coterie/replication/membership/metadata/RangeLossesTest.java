@@ -215,6 +215,6 @@ class RangeLossesTest {
                                 + "0000000000000001"
                                 + "0000000000000003"
                                 // No missed ring changes follow, and no hints are being drained.
- + "00000900");
+                                + "00000900");
     }
 }

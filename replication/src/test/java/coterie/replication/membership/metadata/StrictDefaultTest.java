@@ -17,13 +17,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StrictDefaultTest {
     private static final Command UPGRADE = new Command.Upgrade(ClusterVersion.V0_10, Epoch.FIRST);
     private static final Command DRAINED = new Command.HintsDrained(Epoch.FIRST);
-    private static final Command SET_TTL = new Command.PatchBucket(EnumSet.of(BucketProperties.Name.TTL), new Command.SetBucket("b", BucketProperties.DEFAULT.withTtl(1_000)));
+    private static final Command SET_TTL =
+            new Command.PatchBucket(
+                    EnumSet.of(BucketProperties.Name.TTL),
+                    new Command.SetBucket("b", BucketProperties.DEFAULT.withTtl(1_000)));
 
     /** Passes every command and state through the codec. */
     private static ClusterMetadata after(Command... commands) throws MalformedException {
-        ClusterMetadata state = ClusterMetadata.initial(ScriptedCluster.ringOf(3, 4)).upgradedTo(ClusterVersion.V0_9);
+        ClusterMetadata state =
+                ClusterMetadata.initial(ScriptedCluster.ringOf(3, 4))
+                        .upgradedTo(ClusterVersion.V0_9);
         for (Command command : commands) {
-            assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command))).isEqualTo(command);
+            assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command)))
+                    .isEqualTo(command);
             state = state.apply(command).state();
             assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state))).isEqualTo(state);
         }
@@ -31,9 +37,27 @@ class StrictDefaultTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3, 2, 2, SLOPPY, STRICT", "3, 1, 3, SLOPPY, STRICT", "1, 1, 1, SLOPPY, STRICT", "3, 1, 2, SLOPPY, SLOPPY", "4, 2, 2, SLOPPY, SLOPPY", "3, 2, 2, LOCAL, LOCAL", "3, 1, 1, STRICT, STRICT"})
-    void onlyTheQuorumOfASloppyBucketWithOverlapChanges(int n, int r, int w, Kind before, Kind expected) throws MalformedException {
-        Command set = new Command.SetBucket("b", new BucketProperties(n, new ReplicaCount.Exactly(r), new ReplicaCount.Exactly(w), before, BucketProperties.Conflict.LAST_WRITE_WINS).withFeed(3_600_000, 7));
+    @CsvSource({
+        "3, 2, 2, SLOPPY, STRICT",
+        "3, 1, 3, SLOPPY, STRICT",
+        "1, 1, 1, SLOPPY, STRICT",
+        "3, 1, 2, SLOPPY, SLOPPY",
+        "4, 2, 2, SLOPPY, SLOPPY",
+        "3, 2, 2, LOCAL, LOCAL",
+        "3, 1, 1, STRICT, STRICT"
+    })
+    void onlyTheQuorumOfASloppyBucketWithOverlapChanges(
+            int n, int r, int w, Kind before, Kind expected) throws MalformedException {
+        Command set =
+                new Command.SetBucket(
+                        "b",
+                        new BucketProperties(
+                                        n,
+                                        new ReplicaCount.Exactly(r),
+                                        new ReplicaCount.Exactly(w),
+                                        before,
+                                        BucketProperties.Conflict.LAST_WRITE_WINS)
+                                .withFeed(3_600_000, 7));
         BucketProperties old = after(set).bucket("b");
 
         assertThat(after(set, UPGRADE).bucket("b")).isEqualTo(old);
@@ -46,7 +70,8 @@ class StrictDefaultTest {
         assertThat(after(SET_TTL).bucket("b").kind()).isEqualTo(Kind.SLOPPY);
         assertThat(after(SET_TTL, new Command.RemoveBucket("b", false)).buckets()).isEmpty();
         assertThat(after(UPGRADE, DRAINED, SET_TTL).bucket("b").kind()).isEqualTo(Kind.STRICT);
-        assertThat(after(SET_TTL, UPGRADE, DRAINED, new Command.RemoveBucket("b", false)).buckets()).isEmpty();
+        assertThat(after(SET_TTL, UPGRADE, DRAINED, new Command.RemoveBucket("b", false)).buckets())
+                .isEmpty();
     }
 
     @Test
