@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param tables the DynamoDB tables, by name
  * @param safeguards null in a backup of 0.4.0
  * @param gaps descriptions of the data that the backup may lack; empty if it is complete
+ * @param strictByDefault whether a sloppy quorum among the buckets was a choice
  */
 record BackupManifest(
         int format,
@@ -35,9 +36,9 @@ record BackupManifest(
         SortedMap<String, TableDefinition> tables,
         List<StoredFile> files,
         @Nullable Safeguards safeguards,
-        List<String> gaps) {
+        List<String> gaps, boolean strictByDefault) {
 
-    static final String NAME = "backup.json";
+ static final String NAME = "backup.json";
     static final int FORMAT = 1;
 
     /** Version 0.4.0 must reject such a backup, because it would ignore {@link #gaps}. */
@@ -52,7 +53,7 @@ record BackupManifest(
             SortedMap<String, JsonNode> buckets,
             SortedMap<String, TableDefinition> tables,
             List<StoredFile> files) {
-        this(format, id, cluster, takenAt, missingMembers, buckets, tables, files, null, List.of());
+        this(format, id, cluster, takenAt, missingMembers, buckets, tables, files, null, List.of(), true);
     }
 
     /** What protects the data from callers without a role, and from former holders of locks. */
@@ -97,8 +98,7 @@ record BackupManifest(
                 buckets,
                 tables,
                 files,
-                safeguards,
-                found);
+                safeguards, found, strictByDefault);
     }
 
     /** Returns the contents of {@link #NAME}. */

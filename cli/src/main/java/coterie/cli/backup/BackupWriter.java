@@ -121,8 +121,7 @@ final class BackupWriter implements BackupReader.ItemVisitor {
                 ExportDocuments.allProperties(reader.metadata().buckets()),
                 tables,
                 files,
-                BackupManifest.Safeguards.of(reader.metadata()),
-                List.of());
+                BackupManifest.Safeguards.of(reader.metadata()), List.of(), reader.metadata().isStrictByDefault());
     }
 
     @Override

@@ -1,5 +1,6 @@
 package coterie.cli.backup;
 
+import coterie.cli.api.DefaultQuorum;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
@@ -38,7 +39,7 @@ final class BucketRestore implements RestoreTarget {
     /** The name of the saved value which says that the bucket's keys come from this restore. */
     private static final String STARTED = ":started";
 
-    private static final JsonNode DEFAULT_PROPERTIES = toJson(BucketProperties.DEFAULT);
+    
 
     /** A key that expires would soon look dropped, and a drop deletes the lowest key first. */
     private static final Comparator<ImportedLine> MARKER_ORDER =
@@ -62,17 +63,18 @@ final class BucketRestore implements RestoreTarget {
         this.cluster = cluster;
         this.api = cluster.api();
         this.entry = entry;
-        this.properties = propertiesOf(manifest, entry.source());
+        this.properties = cluster.defaultQuorum().adopt(propertiesOf(manifest, entry.source()), DefaultQuorum.of(manifest.strictByDefault()));
         this.saved = saved;
         this.addsOnlyMissing = addsOnlyMissing;
     }
 
     /** Returns the bucket's properties in the form in which a node returns them. */
     static JsonNode propertiesOf(BackupManifest manifest, String bucket) {
-        try {
-            JsonNode stored = manifest.buckets().getOrDefault(bucket, DEFAULT_PROPERTIES);
-            return toJson(BucketRoutes.parseProperties(stored, BucketProperties.DEFAULT, 0));
-        } catch (RequestRejectedException e) {
+        BucketProperties defaults = DefaultQuorum.of(manifest.strictByDefault()).properties();
+try {
+JsonNode stored = manifest.buckets().get(bucket);
+return toJson(stored == null ? defaults : BucketRoutes.parseProperties(stored, defaults, 0));
+} catch (RequestRejectedException e) {
             throw (ProblemException)
                     new ProblemException(
                                     "bad-backup: the properties of the bucket '%s' are invalid: %s"
@@ -104,14 +106,15 @@ final class BucketRestore implements RestoreTarget {
             obstacles.add("it is not empty");
         }
         JsonNode current = api.bucketProperties(entry.target());
+JsonNode defaults = toJson(cluster.defaultQuorum().properties());
         if (addsOnlyMissing
                 && !current.equals(properties)
-                && !(current.equals(DEFAULT_PROPERTIES) && isEmpty())) {
+                && !(current.equals(defaults) && isEmpty())) {
             System.err.println(
                     "coterie: warning: the %s keeps its properties; the backup has %s"
                             .formatted(entry.title(), properties));
             properties = current;
-        } else if (!current.equals(properties) && !current.equals(DEFAULT_PROPERTIES)) {
+        } else if (!current.equals(properties) && !current.equals(defaults)) {
             obstacles.add("it has the properties " + current + " instead of " + properties);
         } else if (!current.equals(properties)) {
             api.requireRole(Grant.Role.ADMIN, List.of(entry.target()));

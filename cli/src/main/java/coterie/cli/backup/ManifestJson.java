@@ -117,7 +117,10 @@ final class ManifestJson {
         if (tree instanceof ObjectNode object && !object.hasNonNull("gaps")) {
             object.putArray("gaps");
         }
-        BackupManifest manifest = MAPPER.treeToValue(tree, BackupManifest.class);
+        if (tree instanceof ObjectNode object && !object.has("strictByDefault")) {
+object.put("strictByDefault", false);
+}
+BackupManifest manifest = MAPPER.treeToValue(tree, BackupManifest.class);
         if (manifest.format() < BackupManifest.FORMAT || !isComplete(manifest)) {
             throw new IOException(name + " is not the manifest of a backup");
         }

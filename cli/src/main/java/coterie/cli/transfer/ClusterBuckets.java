@@ -1,5 +1,6 @@
 package coterie.cli.transfer;
 
+import coterie.cli.api.DefaultQuorum;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.ApiClient;
@@ -34,6 +35,7 @@ final class ClusterBuckets {
 
     private final ApiClient api;
     private final Regions regions;
+private final DefaultQuorum defaultQuorum;
     private final SortedSet<BucketPart> parts =
             new TreeSet<>(
                     Comparator.comparing(BucketPart::bucket).thenComparing(BucketPart::strong));
@@ -46,6 +48,7 @@ final class ClusterBuckets {
     ClusterBuckets(MemberClients clients, boolean allowsUnreachableMembers)
             throws InterruptedException {
         this.api = clients.anyNode();
+this.defaultQuorum = DefaultQuorum.of(api);
         SortedMap<String, String> members = api.memberAddresses();
         this.regions = new Regions(api.status());
         for (ClusterDocument.Member member : regions.cluster().members()) {
@@ -83,7 +86,7 @@ final class ClusterBuckets {
 
     ExportIndex newExportIndex() {
         return ExportIndex.begin(api.clusterId(), properties, parts.stream().toList())
-                .withFencingFloor(ClusterSetup.fencingFloorOf(api));
+                .withSource(ClusterSetup.fencingFloorOf(api), defaultQuorum == DefaultQuorum.STRICT);
     }
 
     private void addBucketsOf(ApiClient member) {
@@ -110,7 +113,7 @@ final class ClusterBuckets {
         Thread.sleep(REPORT_CACHE_WAIT);
         BucketsDocument list = api.get("/v1/buckets").as(BucketsDocument.class);
         JsonMapper json = new JsonMapper();
-        JsonNode defaults = json.valueToTree(ExportDocuments.properties(BucketProperties.DEFAULT));
+        JsonNode defaults = json.valueToTree(ExportDocuments.properties(defaultQuorum.properties()));
         for (BucketsDocument.Bucket bucket : list.buckets()) {
             parts.add(new BucketPart(bucket.name(), bucket.strong()));
             if (bucket.strong()) {

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param properties the properties of the buckets that have their own
  * @param tables the DynamoDB tables. Without any, versions before 0.5.0 can read the index
  * @param fencingFloor the source's fencing floor, which an import must exceed
+ * @param strictByDefault whether a sloppy quorum among the properties was a choice
  * @param lengths the file lengths of the finished parts
  * @param after the last key written to the first unfinished part, or null
  * @param bytes the length of that part's file up to that key
@@ -37,7 +38,8 @@ public record ExportIndex(
         Map<String, JsonNode> properties,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, TableDefinition> tables,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fencingFloor,
-        List<BucketPart> parts,
+@JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean strictByDefault,
+ List<BucketPart> parts,
         List<Long> lengths,
         @Nullable String after,
         long bytes) {
@@ -139,11 +141,11 @@ public record ExportIndex(
 
     public static ExportIndex begin(
             String cluster, Map<String, JsonNode> properties, List<BucketPart> parts) {
-        return new ExportIndex(cluster, properties, Map.of(), 0, parts, List.of(), null, 0);
+        return new ExportIndex(cluster, properties, Map.of(), 0, false, parts, List.of(), null, 0);
     }
 
-    ExportIndex withFencingFloor(long floor) {
-        return new ExportIndex(cluster, properties, tables, floor, parts, lengths, after, bytes);
+    ExportIndex withSource(long floor, boolean isStrictByDefault) {
+return new ExportIndex(cluster, properties, tables, floor, isStrictByDefault, parts, lengths, after, bytes);
     }
 
     /** Returns a new export with the tables, and a part for each that has none. */
@@ -155,7 +157,7 @@ public record ExportIndex(
                         .distinct()
                         .toList();
         return new ExportIndex(
-                cluster, properties, definitions, fencingFloor, allParts, List.of(), null, 0);
+                cluster, properties, definitions, fencingFloor, strictByDefault, allParts, List.of(), null, 0);
     }
 
     /** Whether a finished part is a table. The file of one that was left out has no bytes. */
@@ -181,7 +183,7 @@ public record ExportIndex(
                 cluster,
                 current.properties,
                 allTables,
-                current.fencingFloor,
+                current.fencingFloor, current.strictByDefault,
                 allParts,
                 lengths.subList(0, intact),
                 continuesPart ? after : null,
@@ -222,9 +224,7 @@ public record ExportIndex(
                 new ExportIndex(
                         cluster,
                         properties,
-                        tables,
-                        fencingFloor,
-                        parts,
+                        tables, fencingFloor, strictByDefault, parts,
                         completeLengths,
                         lastKey,
                         length);

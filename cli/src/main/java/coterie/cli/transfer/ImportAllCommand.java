@@ -1,5 +1,6 @@
 package coterie.cli.transfer;
 
+import coterie.cli.api.DefaultQuorum;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
@@ -128,7 +129,10 @@ public final class ImportAllCommand implements Subcommand {
     }
 
     private void setProperties(ApiClient api, ExportIndex export) {
-        Map<String, JsonNode> changed = new TreeMap<>(export.properties());
+        DefaultQuorum target = DefaultQuorum.of(api);
+DefaultQuorum source = DefaultQuorum.of(export.strictByDefault());
+Map<String, JsonNode> changed = new TreeMap<>(export.properties());
+changed.replaceAll((_, properties) -> target.adopt(properties, source));
         changed.entrySet()
                 .removeIf(entry -> entry.getValue().equals(api.bucketProperties(entry.getKey())));
         api.requireRole(Grant.Role.ADMIN, changed.keySet());

@@ -111,7 +111,7 @@ class AvailabilityRouteTest {
                 .allMatch(line -> line.endsWith(" 100.0: " + LIMITED))
                 .map(line -> line.substring(0, line.indexOf(" 100")))
                 .containsExactly(
-                        "default writes", "default writes", "strong reads", "strong writes");
+                        "sloppy writes", "default writes", "strong reads", "strong writes");
     }
 
     @Test

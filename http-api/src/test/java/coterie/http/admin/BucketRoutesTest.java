@@ -148,8 +148,8 @@ class BucketRoutesTest {
                                 .text()
                                 .replace('"', '\''))
                 .isEqualTo(
-                        "{'n':5,'r':5,'w':'all','quorum':'strict','conflict':'siblings',"
-                                + "'ttl':'90m','changes':'7d','overwrite':true}");
+                        "{'n':5,'r':5,'w':'all','quorum':'sloppy','conflict':'siblings',"
+ + "'ttl':'90m','changes':'7d','overwrite':true}");
         assertThat(api.store.metadata().bucket("b").feedId()).isEqualTo(feedId);
         assertThat(patch("{'n':4}").text()).contains("400", "r 5 is not in 1 to 4");
         assertThat(patch("{'w':6}").text()).contains("400", "w 6 is not in 1 to 5");

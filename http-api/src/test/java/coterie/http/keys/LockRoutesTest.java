@@ -68,7 +68,7 @@ class LockRoutesTest {
         try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RawClient.Response> waiting =
                     clients.submit(() -> acquire("{\"owner\":\"b\",\"wait\":\"50s\"}"));
-            strong.awaitRequests(4);
+            strong.awaitRequests(6);
             assertThat(waiting.isDone()).isFalse();
             release("1");
             assertThat(waiting.get().text()).isEqualTo("{\"token\":2,\"ttl\":\"10s\"}");
@@ -81,7 +81,7 @@ class LockRoutesTest {
         try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<RawClient.Response> waiting =
                     clients.submit(() -> acquire("{\"owner\":\"b\",\"wait\":\"50s\"}"));
-            strong.awaitRequests(4);
+            strong.awaitRequests(6);
             api.gate.drain();
             assertProblem(waiting.get(), 503, "not-ready", "the node is stopping");
         }
@@ -100,7 +100,7 @@ class LockRoutesTest {
                             + body.length()
                             + "\r\n\r\n"
                             + body);
-            strong.awaitRequests(4);
+            strong.awaitRequests(6);
         }
         Await.until(
                 "only the metrics request is in flight",

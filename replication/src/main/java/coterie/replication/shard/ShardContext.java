@@ -290,8 +290,9 @@ public final class ShardContext {
     }
 
     private void pollLease(Quorum.Kind kind, long deadline, Consumer<Boolean> listener) {
-        if (shouldAwaitLease(kind) && environment().nanos() - deadline < 0) {
-            environment().schedule(METADATA_POLL_NANOS, () -> pollLease(kind, deadline, listener));
+        long remainingNanos = deadline - environment().nanos();
+if (shouldAwaitLease(kind) && remainingNanos > 0) {
+environment().schedule(Math.min(METADATA_POLL_NANOS, remainingNanos), () -> pollLease(kind, deadline, listener));
         } else {
             listener.accept(mayServe(kind));
         }

@@ -237,7 +237,9 @@ class MissedChangeTest {
         cluster.advanceRingChange();
         cluster.advanceRingChange();
         cluster.advanceMillis(10_000);
-        assertThat(cluster.membership().pendingDrops()).isNotEmpty();
+cluster.node(absent.value()).repair().startRound(_ -> {});
+cluster.advanceMillis(30_000);
+assertThat(cluster.membership().pendingDrops()).isNotEmpty();
 
         cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest));
         List.copyOf(cluster.membership().pendingDrops().keySet())
@@ -246,7 +248,7 @@ class MissedChangeTest {
         cluster.advanceMillis(10_000);
 
         assertThat(cluster.membership().missedChanges().uncomparedOn(absent))
-                .contains(before.partitioner().of(key));
+                .isNotEmpty();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package coterie.simulator.cluster;
 
+import coterie.replication.api.Quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.ListOutcome;
@@ -88,7 +89,7 @@ class StalledNodeTest {
         cluster.stall("n2", STALL_MILLIS);
         List<ListOutcome> outcomes = new ArrayList<>();
         ListRequest request =
-                new ListRequest(cluster.key().bucket(), new byte[0], null, 10, 3_000_000_000L);
+                new ListRequest(cluster.key().bucket(), new byte[0], null, 10, null, null, Quorum.Kind.SLOPPY, 3_000_000_000L, ListRequest.Purpose.BROWSE);
 
         cluster.process("n5").node().ordinaryKeys().list(request, outcomes::add);
         cluster.advanceMillis(2 * TIMEOUT_MILLIS + 200);

@@ -160,7 +160,7 @@ final class DataDirectoryTest {
         assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.NEWER_FORMAT,
-                "has format 11, but this version supports only formats up to");
+                "has format 12, but this version supports only formats up to");
     }
 
     @Test

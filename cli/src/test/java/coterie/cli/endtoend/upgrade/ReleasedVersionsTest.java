@@ -318,10 +318,9 @@ class ReleasedVersionsTest {
                 new RecordedResponses(
                         dir, start("data", 5, 1, NodeUnderTest.freePorts(5).getFirst()));
 
-        responses.awaitSafe();
-        responses.assertReadsMatch();
-        responses.assertBucketPropertiesAreKept();
-        responses.assertHintedWritesAreKept();
+        responses.awaitFinalUpgrade();
+responses.assertHintedWritesAreKept();
+responses.awaitSafe(); responses.assertReadsMatch(); responses.assertBucketPropertiesAreKept();
         responses.assertContextAndCursorWork();
     }
 

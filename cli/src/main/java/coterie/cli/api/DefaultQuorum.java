@@ -1,0 +1,46 @@
+package coterie.cli.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.membership.metadata.ClusterVersion;
+import java.util.EnumSet;
+
+/**
+ * The default quorum of a cluster, or of the cluster that a backup or an export was taken from. It
+ * is sloppy until the upgrade to 0.10 is final.
+ */
+public enum DefaultQuorum {
+    SLOPPY,
+    STRICT;
+
+    public static DefaultQuorum of(boolean isStrict) {
+        return isStrict ? STRICT : SLOPPY;
+    }
+
+    public static DefaultQuorum of(ApiClient node) {
+        JsonNode upgrade =
+                ResponseJson.parse(node.get("/v1/cluster/upgrade").requireSuccess().body());
+        String version = upgrade.path("clusterVersion").asText();
+        return of(
+                !upgrade.has("becomingStrict")
+                        && EnumSet.range(ClusterVersion.V0_1, ClusterVersion.V0_9).stream()
+                                .noneMatch(earlier -> earlier.label().equals(version)));
+    }
+
+    public BucketProperties properties() {
+        return this == STRICT ? BucketProperties.DEFAULT : BucketProperties.SLOPPY_DEFAULT;
+    }
+
+    /** Changes a bucket's stored properties as the upgrade would have, had it been in the cluster. */
+    public JsonNode adopt(JsonNode properties, DefaultQuorum source) {
+        boolean becomesStrict =
+                this == STRICT
+                        && source == SLOPPY
+                        && properties.path("quorum").asText().equals("sloppy")
+                        && ApiClient.quorumsOverlap(properties);
+        return becomesStrict
+                ? properties.<ObjectNode>deepCopy().put("quorum", "strict")
+                : properties;
+    }
+}
