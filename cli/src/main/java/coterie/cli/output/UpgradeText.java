@@ -38,7 +38,7 @@ public final class UpgradeText {
             return List.of();
         }
         List<String> lines = new ArrayList<>();
-        lines.add("once it is final, the quorum of these buckets is strict instead of sloppy:");
+        lines.add("the upgrade changes the quorum of these buckets from sloppy to strict:");
         lines.add("  all buckets without properties");
         upgrade.path("becomingStrict").forEach(bucket -> lines.add("  " + bucket.asText()));
         lines.add(

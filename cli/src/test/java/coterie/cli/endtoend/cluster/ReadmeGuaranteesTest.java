@@ -302,7 +302,7 @@ class ReadmeGuaranteesTest {
                 if (!each.quorum().equals(UNSET)) {
                     command.add("--quorum=" + each.quorum());
                 }
-                cluster.run(N1, command.toArray(String[]::new)).assertSuccess();
+                cluster.run(N1, command.toArray()).assertSuccess();
             }
             for (int fallback : NODES) {
                 trials.add(new Trial(each, newKey(each.bucket(), fallback), N1));
