@@ -2,6 +2,7 @@ package shop;
 
 import coterie.client.BlockingMapBucket;
 import coterie.client.Coterie;
+import coterie.client.Options;
 import java.util.Set;
 
 /**
@@ -15,8 +16,13 @@ public final class Carts {
 
     private final BlockingMapBucket carts;
 
+    /** A sloppy quorum keeps carts writable on every side of a network partition. */
     public Carts(Coterie coterie) {
-        carts = coterie.maps("carts").blocking();
+        this(coterie, Options.DEFAULT.sloppy());
+    }
+
+    Carts(Coterie coterie, Options options) {
+        carts = coterie.with(options).maps("carts").blocking();
     }
 
     public void add(String customer, String item) {

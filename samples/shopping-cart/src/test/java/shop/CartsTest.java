@@ -19,7 +19,7 @@ class CartsTest {
     // Setting up and checking on all replicas makes the tests independent of background repair.
     private static final Options ALL = Options.DEFAULT.strict().r(Replicas.ALL).w(Replicas.ALL);
 
-    private final Carts everywhere = new Carts(cluster.client().with(ALL));
+    private final Carts everywhere = new Carts(cluster.client(), ALL);
 
     @Test
     void changesOnBothSidesOfANetworkPartitionSurvive() {

@@ -19,7 +19,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Decides whether the backups of some members have every acknowledged write of ordinary keys. A
@@ -54,6 +57,18 @@ final class BackupCoverage {
             NodeId node = member.id();
             metadata.losses().damagedOn(node).forEach(partition -> awaitAll(node, partition));
         }
+    }
+
+    /** The members that hold partitions and have no backup. */
+    static SortedSet<NodeId> membersWithoutBackup(
+            ClusterMetadata metadata, List<BackupFile> backups) {
+        SortedSet<NodeId> missing =
+                metadata.membership().ring().members().stream()
+                        .filter(Member::canOwnPartitions)
+                        .map(Member::id)
+                        .collect(Collectors.toCollection(TreeSet::new));
+        backups.forEach(backup -> missing.remove(new NodeId(backup.manifest().node())));
+        return missing;
     }
 
     /** Adds a row of the node's backup. */

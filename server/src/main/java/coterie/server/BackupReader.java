@@ -11,7 +11,6 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.transaction.TransactionRecordDecoder;
 import coterie.ring.Key;
-import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.server.BackupQuorums.Choice;
 import coterie.server.BackupRows.RowCopy;
@@ -42,7 +41,6 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
-import java.util.stream.Collectors;
 
 /**
  * Reads the keys in the backups of a cluster, as the restored cluster would return them after
@@ -217,13 +215,7 @@ public final class BackupReader implements AutoCloseable {
 
     /** The members that hold partitions and have no backup. */
     public SortedSet<NodeId> membersWithoutBackup() {
-        SortedSet<NodeId> missing =
-                metadata.membership().ring().members().stream()
-                        .filter(Member::canOwnPartitions)
-                        .map(Member::id)
-                        .collect(Collectors.toCollection(TreeSet::new));
-        backups.forEach(backup -> missing.remove(new NodeId(backup.manifest().node())));
-        return missing;
+        return BackupCoverage.membersWithoutBackup(metadata, backups);
     }
 
     /** Describes each bucket, or class of buckets, that may lack acknowledged ordinary writes. */

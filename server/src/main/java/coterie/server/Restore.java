@@ -261,6 +261,18 @@ public final class Restore {
         return Collections.max(byNode.values(), BY_METADATA_VERSION);
     }
 
+    /** Fails if the members without a backup may have been the only ones with some writes. */
+    public static void requireAllWrites(List<BackupFile> backups) throws IOException {
+        ClusterMetadata metadata = newestBackup(backups).metadata();
+        Set<NodeId> missing = BackupCoverage.membersWithoutBackup(metadata, backups);
+        List<String> buckets = new BackupCoverage(metadata, missing).incompleteBuckets();
+        if (!buckets.isEmpty()) {
+            throw new IOException(
+                    "there is no backup of %s, so buckets may lack acknowledged writes (%s). Give those backups too, or accept the loss with --allow-missing"
+                            .formatted(missing, String.join("; ", buckets)));
+        }
+    }
+
     /** Returns the warnings for an operator who restores a whole cluster from these backups. */
     public static List<String> warnings(List<BackupFile> backups) {
         List<String> warnings = new ArrayList<>();

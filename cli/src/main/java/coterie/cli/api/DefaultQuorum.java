@@ -32,7 +32,9 @@ public enum DefaultQuorum {
         return this == STRICT ? BucketProperties.DEFAULT : BucketProperties.SLOPPY_DEFAULT;
     }
 
-    /** Changes a bucket's stored properties as the upgrade would have, had it been in the cluster. */
+    /**
+     * Changes a bucket's stored properties as the upgrade would have, had it been in the cluster.
+     */
     public JsonNode adopt(JsonNode properties, DefaultQuorum source) {
         boolean becomesStrict =
                 this == STRICT

@@ -36,9 +36,10 @@ record BackupManifest(
         SortedMap<String, TableDefinition> tables,
         List<StoredFile> files,
         @Nullable Safeguards safeguards,
-        List<String> gaps, boolean strictByDefault) {
+        List<String> gaps,
+        boolean strictByDefault) {
 
- static final String NAME = "backup.json";
+    static final String NAME = "backup.json";
     static final int FORMAT = 1;
 
     /** Version 0.4.0 must reject such a backup, because it would ignore {@link #gaps}. */
@@ -53,7 +54,18 @@ record BackupManifest(
             SortedMap<String, JsonNode> buckets,
             SortedMap<String, TableDefinition> tables,
             List<StoredFile> files) {
-        this(format, id, cluster, takenAt, missingMembers, buckets, tables, files, null, List.of(), true);
+        this(
+                format,
+                id,
+                cluster,
+                takenAt,
+                missingMembers,
+                buckets,
+                tables,
+                files,
+                null,
+                List.of(),
+                false);
     }
 
     /** What protects the data from callers without a role, and from former holders of locks. */
@@ -98,7 +110,9 @@ record BackupManifest(
                 buckets,
                 tables,
                 files,
-                safeguards, found, strictByDefault);
+                safeguards,
+                found,
+                strictByDefault);
     }
 
     /** Returns the contents of {@link #NAME}. */

@@ -121,7 +121,9 @@ final class BackupWriter implements BackupReader.ItemVisitor {
                 ExportDocuments.allProperties(reader.metadata().buckets()),
                 tables,
                 files,
-                BackupManifest.Safeguards.of(reader.metadata()), List.of(), reader.metadata().isStrictByDefault());
+                BackupManifest.Safeguards.of(reader.metadata()),
+                List.of(),
+                reader.metadata().isStrictByDefault());
     }
 
     @Override

@@ -1,8 +1,8 @@
 package coterie.cli.backup;
 
-import coterie.cli.api.DefaultQuorum;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
+import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.ResponseJson;
@@ -39,8 +39,6 @@ final class BucketRestore implements RestoreTarget {
     /** The name of the saved value which says that the bucket's keys come from this restore. */
     private static final String STARTED = ":started";
 
-    
-
     /** A key that expires would soon look dropped, and a drop deletes the lowest key first. */
     private static final Comparator<ImportedLine> MARKER_ORDER =
             Comparator.comparing((ImportedLine line) ->
@@ -63,7 +61,11 @@ final class BucketRestore implements RestoreTarget {
         this.cluster = cluster;
         this.api = cluster.api();
         this.entry = entry;
-        this.properties = cluster.defaultQuorum().adopt(propertiesOf(manifest, entry.source()), DefaultQuorum.of(manifest.strictByDefault()));
+        this.properties =
+                cluster.defaultQuorum()
+                        .adopt(
+                                propertiesOf(manifest, entry.source()),
+                                DefaultQuorum.of(manifest.strictByDefault()));
         this.saved = saved;
         this.addsOnlyMissing = addsOnlyMissing;
     }
@@ -71,10 +73,11 @@ final class BucketRestore implements RestoreTarget {
     /** Returns the bucket's properties in the form in which a node returns them. */
     static JsonNode propertiesOf(BackupManifest manifest, String bucket) {
         BucketProperties defaults = DefaultQuorum.of(manifest.strictByDefault()).properties();
-try {
-JsonNode stored = manifest.buckets().get(bucket);
-return toJson(stored == null ? defaults : BucketRoutes.parseProperties(stored, defaults, 0));
-} catch (RequestRejectedException e) {
+        try {
+            JsonNode stored = manifest.buckets().get(bucket);
+            return toJson(
+                    stored == null ? defaults : BucketRoutes.parseProperties(stored, defaults, 0));
+        } catch (RequestRejectedException e) {
             throw (ProblemException)
                     new ProblemException(
                                     "bad-backup: the properties of the bucket '%s' are invalid: %s"
@@ -106,7 +109,7 @@ return toJson(stored == null ? defaults : BucketRoutes.parseProperties(stored, d
             obstacles.add("it is not empty");
         }
         JsonNode current = api.bucketProperties(entry.target());
-JsonNode defaults = toJson(cluster.defaultQuorum().properties());
+        JsonNode defaults = toJson(cluster.defaultQuorum().properties());
         if (addsOnlyMissing
                 && !current.equals(properties)
                 && !(current.equals(defaults) && isEmpty())) {

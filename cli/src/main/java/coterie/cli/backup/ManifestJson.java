@@ -118,9 +118,9 @@ final class ManifestJson {
             object.putArray("gaps");
         }
         if (tree instanceof ObjectNode object && !object.has("strictByDefault")) {
-object.put("strictByDefault", false);
-}
-BackupManifest manifest = MAPPER.treeToValue(tree, BackupManifest.class);
+            object.put("strictByDefault", false);
+        }
+        BackupManifest manifest = MAPPER.treeToValue(tree, BackupManifest.class);
         if (manifest.format() < BackupManifest.FORMAT || !isComplete(manifest)) {
             throw new IOException(name + " is not the manifest of a backup");
         }

@@ -1,8 +1,8 @@
 package coterie.cli.backup;
 
-import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
+import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
@@ -20,7 +20,12 @@ import java.util.Map;
  * @param members the members that have partitions
  * @param quorum how many of a key's primaries each read and write needs
  */
-record TargetCluster(MemberClients clients, String id, List<Member> members, String quorum, DefaultQuorum defaultQuorum) {
+record TargetCluster(
+        MemberClients clients,
+        String id,
+        List<Member> members,
+        String quorum,
+        DefaultQuorum defaultQuorum) {
 
     /** A restore saturates the cluster, and would rather wait than fail. */
     private static final String TIMEOUT_MILLIS = "30000";
@@ -53,7 +58,11 @@ record TargetCluster(MemberClients clients, String id, List<Member> members, Str
                             + String.join(", ", missing));
         }
         return new TargetCluster(
-                clients, status.cluster(), members, allowsMissingMembers ? "quorum" : "all", DefaultQuorum.of(clients.anyNode()));
+                clients,
+                status.cluster(),
+                members,
+                allowsMissingMembers ? "quorum" : "all",
+                DefaultQuorum.of(clients.anyNode()));
     }
 
     private static boolean hasBootstrapId(ClusterDocument status) {

@@ -87,7 +87,9 @@ final class BackupExport implements BackupReader.ItemVisitor {
                         ExportDocuments.allProperties(backups.metadata().buckets()),
                         List.copyOf(files.keySet()))
                 .withTables(tables)
-                .withSource(backups.metadata().strong().fencingFloor(), backups.metadata().isStrictByDefault())
+                .withSource(
+                        backups.metadata().strong().fencingFloor(),
+                        backups.metadata().isStrictByDefault())
                 .save(directory, files.size(), null, 0);
         return keyCount;
     }

@@ -1,10 +1,10 @@
 package coterie.cli.transfer;
 
-import coterie.cli.api.DefaultQuorum;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
+import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Regions;
@@ -15,7 +15,6 @@ import coterie.http.ExportDocuments;
 import coterie.http.admin.BackupSource;
 import coterie.http.document.BucketsDocument;
 import coterie.http.document.ClusterDocument;
-import coterie.replication.api.BucketProperties;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
@@ -35,7 +34,7 @@ final class ClusterBuckets {
 
     private final ApiClient api;
     private final Regions regions;
-private final DefaultQuorum defaultQuorum;
+    private final DefaultQuorum defaultQuorum;
     private final SortedSet<BucketPart> parts =
             new TreeSet<>(
                     Comparator.comparing(BucketPart::bucket).thenComparing(BucketPart::strong));
@@ -48,7 +47,7 @@ private final DefaultQuorum defaultQuorum;
     ClusterBuckets(MemberClients clients, boolean allowsUnreachableMembers)
             throws InterruptedException {
         this.api = clients.anyNode();
-this.defaultQuorum = DefaultQuorum.of(api);
+        this.defaultQuorum = DefaultQuorum.of(api);
         SortedMap<String, String> members = api.memberAddresses();
         this.regions = new Regions(api.status());
         for (ClusterDocument.Member member : regions.cluster().members()) {
@@ -86,7 +85,8 @@ this.defaultQuorum = DefaultQuorum.of(api);
 
     ExportIndex newExportIndex() {
         return ExportIndex.begin(api.clusterId(), properties, parts.stream().toList())
-                .withSource(ClusterSetup.fencingFloorOf(api), defaultQuorum == DefaultQuorum.STRICT);
+                .withSource(
+                        ClusterSetup.fencingFloorOf(api), defaultQuorum == DefaultQuorum.STRICT);
     }
 
     private void addBucketsOf(ApiClient member) {
@@ -113,7 +113,8 @@ this.defaultQuorum = DefaultQuorum.of(api);
         Thread.sleep(REPORT_CACHE_WAIT);
         BucketsDocument list = api.get("/v1/buckets").as(BucketsDocument.class);
         JsonMapper json = new JsonMapper();
-        JsonNode defaults = json.valueToTree(ExportDocuments.properties(defaultQuorum.properties()));
+        JsonNode defaults =
+                json.valueToTree(ExportDocuments.properties(defaultQuorum.properties()));
         for (BucketsDocument.Bucket bucket : list.buckets()) {
             parts.add(new BucketPart(bucket.name(), bucket.strong()));
             if (bucket.strong()) {

@@ -38,8 +38,8 @@ public record ExportIndex(
         Map<String, JsonNode> properties,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, TableDefinition> tables,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fencingFloor,
-@JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean strictByDefault,
- List<BucketPart> parts,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean strictByDefault,
+        List<BucketPart> parts,
         List<Long> lengths,
         @Nullable String after,
         long bytes) {
@@ -145,7 +145,16 @@ public record ExportIndex(
     }
 
     ExportIndex withSource(long floor, boolean isStrictByDefault) {
-return new ExportIndex(cluster, properties, tables, floor, isStrictByDefault, parts, lengths, after, bytes);
+        return new ExportIndex(
+                cluster,
+                properties,
+                tables,
+                floor,
+                isStrictByDefault,
+                parts,
+                lengths,
+                after,
+                bytes);
     }
 
     /** Returns a new export with the tables, and a part for each that has none. */
@@ -157,7 +166,15 @@ return new ExportIndex(cluster, properties, tables, floor, isStrictByDefault, pa
                         .distinct()
                         .toList();
         return new ExportIndex(
-                cluster, properties, definitions, fencingFloor, strictByDefault, allParts, List.of(), null, 0);
+                cluster,
+                properties,
+                definitions,
+                fencingFloor,
+                strictByDefault,
+                allParts,
+                List.of(),
+                null,
+                0);
     }
 
     /** Whether a finished part is a table. The file of one that was left out has no bytes. */
@@ -183,7 +200,8 @@ return new ExportIndex(cluster, properties, tables, floor, isStrictByDefault, pa
                 cluster,
                 current.properties,
                 allTables,
-                current.fencingFloor, current.strictByDefault,
+                current.fencingFloor,
+                current.strictByDefault,
                 allParts,
                 lengths.subList(0, intact),
                 continuesPart ? after : null,
@@ -224,7 +242,10 @@ return new ExportIndex(cluster, properties, tables, floor, isStrictByDefault, pa
                 new ExportIndex(
                         cluster,
                         properties,
-                        tables, fencingFloor, strictByDefault, parts,
+                        tables,
+                        fencingFloor,
+                        strictByDefault,
+                        parts,
                         completeLengths,
                         lastKey,
                         length);

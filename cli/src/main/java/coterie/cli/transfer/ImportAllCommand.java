@@ -1,9 +1,9 @@
 package coterie.cli.transfer;
 
-import coterie.cli.api.DefaultQuorum;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
+import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
@@ -130,9 +130,9 @@ public final class ImportAllCommand implements Subcommand {
 
     private void setProperties(ApiClient api, ExportIndex export) {
         DefaultQuorum target = DefaultQuorum.of(api);
-DefaultQuorum source = DefaultQuorum.of(export.strictByDefault());
-Map<String, JsonNode> changed = new TreeMap<>(export.properties());
-changed.replaceAll((_, properties) -> target.adopt(properties, source));
+        DefaultQuorum source = DefaultQuorum.of(export.strictByDefault());
+        Map<String, JsonNode> changed = new TreeMap<>(export.properties());
+        changed.replaceAll((_, properties) -> target.adopt(properties, source));
         changed.entrySet()
                 .removeIf(entry -> entry.getValue().equals(api.bucketProperties(entry.getKey())));
         api.requireRole(Grant.Role.ADMIN, changed.keySet());

@@ -79,7 +79,8 @@ public final class RestoreCommand implements Subcommand {
 
     @Option(
             names = "--allow-missing",
-            description = "restore one node even if some other members do not respond")
+            description =
+                    "restore one node even if some other members do not respond; with --whole-cluster, even if missing backups may hold acknowledged writes")
     private boolean allowsMissing;
 
     @Override
@@ -166,6 +167,9 @@ public final class RestoreCommand implements Subcommand {
     }
 
     private String restoreWholeCluster(List<BackupFile> backups, NodeId node) throws IOException {
+        if (!allowsMissing) {
+            Restore.requireAllWrites(backups);
+        }
         ClusterId clusterId = Restore.wholeCluster(backups, node, data);
         Restore.warnings(backups).forEach(RestoreCommand::warn);
         return data + " is the data directory of " + node + " in the new cluster " + clusterId;

@@ -86,7 +86,7 @@ class UpgradeCommandTest {
             assertThat(cluster.run(0, "upgrade").assertSuccess())
                     .contains(
                             "is not final",
-                            "strict instead of sloppy:\n  all buckets without properties\n  carts\nto keep")
+                            "from sloppy to strict:\n  all buckets without properties\n  carts\nto keep")
                     .contains("--quorum sloppy' afterwards", "--quorum local' beforehand");
             assertThat(quorums(api)).containsExactly("sloppy", "sloppy", "sloppy");
 

@@ -53,6 +53,27 @@ class RoundTripTest {
         }
     }
 
+    @Test
+    @Tag("ci")
+    void chosenSloppyQuorumIsKept() throws Exception {
+        try (EmbeddedCluster source = start(1, RandomContents.VALUE_BYTES)) {
+            source.run(0, "bucket", "carts", "--quorum=sloppy").assertSuccess();
+            source.run(0, "put", "carts", "ann", "tea").assertSuccess();
+            source.run(0, "backup-all", directory.resolve("backup")).assertSuccess();
+            source.run(0, "export-all", directory.resolve("dump")).assertSuccess();
+        }
+        try (EmbeddedCluster target = start(1, RandomContents.VALUE_BYTES)) {
+            target.run(0, "restore-all", directory.resolve("backup"), "--work", directory)
+                    .assertSuccess();
+            assertThat(target.run(0, "bucket", "carts").assertSuccess()).contains("sloppy");
+            target.run(0, "drop", "carts", "--yes").assertSuccess();
+            assertThat(target.run(0, "bucket", "carts").assertSuccess()).contains("strict");
+
+            target.run(0, "import-all", directory.resolve("dump")).assertSuccess();
+            assertThat(target.run(0, "bucket", "carts").assertSuccess()).contains("sloppy");
+        }
+    }
+
     private EmbeddedCluster start(int nodes, int valueBytes) throws Exception {
         SettingSources settings =
                 new SettingSources()

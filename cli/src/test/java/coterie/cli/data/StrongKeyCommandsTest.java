@@ -96,6 +96,10 @@ class StrongKeyCommandsTest {
         assertThat(runStrong("get", "to", "pretty").out()).isEqualTo(Files.readString(pretty));
         assertThat(runStrong("keys", "to").out()).isEqualTo("pretty\ntext\n%FF\u0000\n");
         assertThat(run("import", "to", file).err())
+                .as("a line with a version stays strong")
+                .isEqualTo("imported 3: 0 stored, 3 unchanged\n");
+        Files.writeString(Path.of(file), exported.out().replaceAll("\"version\":\"[^\"]*\",", ""));
+        assertThat(run("import", "to", file).err())
                 .isEqualTo("imported 3: 3 stored, 0 unchanged\n");
         assertThat(run("get", "to", "text").out()).isEqualTo("grüße");
     }

@@ -227,6 +227,10 @@ class BackupTest {
                 files.add(backUp(cluster, node).toString());
             }
         }
+        CliResult tooFew = restoreWholeCluster("n1", files.subList(0, 1));
+        assertThat(tooFew.status()).isOne();
+        assertThat(tooFew.err()).contains("no backup of [n2, n3]", "--allow-missing");
+        assertThat(directory.resolve("restored")).doesNotExist();
         for (String node : List.of("n1", "n2", "n3")) {
             Collections.rotate(files, 1);
             restoreWholeCluster(node, files).assertSuccess();

@@ -131,6 +131,9 @@ public final class BucketRoutes {
                                     cluster.metadata().defaults(),
                                     cluster.eligibleOwnerCount());
                     requireSupport(bucket, values);
+                    if (fields.hasNonNull("quorum")) {
+                        requireLastingQuorum(values);
+                    }
                     Command.SetBucket set =
                             withClusterTime(new Command.SetBucket(bucket, values, dropsEarlierN));
                     proposer.changeBucket(
@@ -212,6 +215,15 @@ public final class BucketRoutes {
                         : new Command.SetBucket(
                                 bucket, cluster.metadata().defaults(), dropsEarlierN);
         proposer.changeBucket(exchange, command, timeoutNanos, (_, _) -> exchange.end(204));
+    }
+
+    private void requireLastingQuorum(BucketProperties properties) {
+        if (cluster.metadata().isDrainingHints()
+                && !properties.equals(properties.strictIfOverlapping())) {
+            throw new RequestRejectedException(
+                    Problem.notReady(
+                            "the upgrade is about to make this bucket strict; choose a sloppy quorum once the upgrade is final, or send Coterie-Quorum: sloppy"));
+        }
     }
 
     private void requireSupport(String bucket, BucketProperties properties) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
+import coterie.replication.api.Quorum;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
@@ -149,7 +150,7 @@ class BucketRoutesTest {
                                 .replace('"', '\''))
                 .isEqualTo(
                         "{'n':5,'r':5,'w':'all','quorum':'sloppy','conflict':'siblings',"
- + "'ttl':'90m','changes':'7d','overwrite':true}");
+                                + "'ttl':'90m','changes':'7d','overwrite':true}");
         assertThat(api.store.metadata().bucket("b").feedId()).isEqualTo(feedId);
         assertThat(patch("{'n':4}").text()).contains("400", "r 5 is not in 1 to 4");
         assertThat(patch("{'w':6}").text()).contains("400", "w 6 is not in 1 to 5");
@@ -163,5 +164,18 @@ class BucketRoutesTest {
 
         assertThat(api.put("/v1/buckets/b", partial).text()).isEqualTo(response);
         assertThat(patch(partial).text()).isEqualTo(response);
+    }
+
+    @Test
+    void sloppyQuorumThatTheUpgradeWouldUndoIsRejected() {
+        api.store.startAt(ClusterVersion.V0_9);
+        api.store.commit(new Command.Upgrade(ClusterVersion.V0_10, Epoch.FIRST));
+
+        assertThat(patch("{'quorum':'sloppy'}").text())
+                .contains("503", "once the upgrade is final");
+        assertThat(patch("{'ttl':'1h'}").status()).isEqualTo(200);
+        api.store.commit(new Command.HintsDrained(Epoch.FIRST));
+        assertThat(patch("{'quorum':'sloppy'}").status()).isEqualTo(200);
+        assertThat(api.store.metadata().bucket("b").kind()).isEqualTo(Quorum.Kind.SLOPPY);
     }
 }

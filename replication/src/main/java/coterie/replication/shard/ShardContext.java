@@ -291,8 +291,11 @@ public final class ShardContext {
 
     private void pollLease(Quorum.Kind kind, long deadline, Consumer<Boolean> listener) {
         long remainingNanos = deadline - environment().nanos();
-if (shouldAwaitLease(kind) && remainingNanos > 0) {
-environment().schedule(Math.min(METADATA_POLL_NANOS, remainingNanos), () -> pollLease(kind, deadline, listener));
+        if (shouldAwaitLease(kind) && remainingNanos > 0) {
+            environment()
+                    .schedule(
+                            Math.min(METADATA_POLL_NANOS, remainingNanos),
+                            () -> pollLease(kind, deadline, listener));
         } else {
             listener.accept(mayServe(kind));
         }

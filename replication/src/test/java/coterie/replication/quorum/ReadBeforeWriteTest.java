@@ -68,12 +68,12 @@ class ReadBeforeWriteTest {
 
     @Test
     void deleteRemovesWhatItsCoordinatorLacks() {
-assertThat(write(put(Tombstone.TOMBSTONE)).isPartial()).isFalse();
+        assertThat(write(put(Tombstone.TOMBSTONE)).isPartial()).isFalse();
 
-assertThat(storedValues()).containsExactly(Tombstone.TOMBSTONE);
-// The second read tells the replica whether it removes counts that it has missed.
-assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).hasSize(2);
-assertThat(cluster.sentBy("n1", WriteRequest.Replicate.class)).hasSize(2);
+        assertThat(storedValues()).containsExactly(Tombstone.TOMBSTONE);
+        // The second read tells the replica whether it removes counts that it has missed.
+        assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).hasSize(2);
+        assertThat(cluster.sentBy("n1", WriteRequest.Replicate.class)).hasSize(2);
     }
 
     @Test
@@ -172,14 +172,13 @@ assertThat(cluster.sentBy("n1", WriteRequest.Replicate.class)).hasSize(2);
         assertThat(storedValues()).containsExactly(Tombstone.TOMBSTONE);
     }
 
+    @Test
+    void deleteAtACurrentReplicaNeedsOneRead() {
+        cluster.store("n1", KEY, ShardFixture.siblingsWithCounter(1, OLD), 3);
 
-@Test
-void deleteAtACurrentReplicaNeedsOneRead() {
-cluster.store("n1", KEY, ShardFixture.siblingsWithCounter(1, OLD), 3);
+        write(put(Tombstone.TOMBSTONE));
 
-write(put(Tombstone.TOMBSTONE));
-
-assertThat(storedValues()).containsExactly(Tombstone.TOMBSTONE);
-assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).hasSize(1);
-}
+        assertThat(storedValues()).containsExactly(Tombstone.TOMBSTONE);
+        assertThat(cluster.sentBy("n1", PeerRequest.Read.class)).hasSize(1);
+    }
 }

@@ -237,9 +237,9 @@ class MissedChangeTest {
         cluster.advanceRingChange();
         cluster.advanceRingChange();
         cluster.advanceMillis(10_000);
-cluster.node(absent.value()).repair().startRound(_ -> {});
-cluster.advanceMillis(30_000);
-assertThat(cluster.membership().pendingDrops()).isNotEmpty();
+        cluster.node(absent.value()).repair().startRound(_ -> {});
+        cluster.advanceMillis(30_000);
+        assertThat(cluster.membership().pendingDrops()).isNotEmpty();
 
         cluster.setMessageFilter((_, message) -> !(message instanceof RepairRequest));
         List.copyOf(cluster.membership().pendingDrops().keySet())
@@ -247,8 +247,7 @@ assertThat(cluster.membership().pendingDrops()).isNotEmpty();
         cluster.setHasLeader(true);
         cluster.advanceMillis(10_000);
 
-        assertThat(cluster.membership().missedChanges().uncomparedOn(absent))
-                .isNotEmpty();
+        assertThat(cluster.membership().missedChanges().uncomparedOn(absent)).isNotEmpty();
     }
 
     @Test

@@ -201,9 +201,11 @@ class NodesOverSocketsTest {
 
         StartedNode restarted = start(N3);
         for (StartedNode node : List.of(n1, n2, restarted)) {
-            awaitConnected(node, 2); }
-Await.until("n3 is verified", restarted.node()::isVerified);
- for (int i = 0; i < 20; i++) { assertFound(restarted, i, 3, ReplicaCount.Symbolic.ALL);
+            awaitConnected(node, 2);
+        }
+        Await.until("n3 is verified", restarted.node()::isVerified);
+        for (int i = 0; i < 20; i++) {
+            assertFound(restarted, i, 3, ReplicaCount.Symbolic.ALL);
         }
     }
 }

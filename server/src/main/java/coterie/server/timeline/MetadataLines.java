@@ -51,8 +51,14 @@ final class MetadataLines {
         if (lossAcceptedAt != null && !lossAcceptedAt.equals(before.strong().lossAcceptedAt())) {
             lines.add("a loss of strong keys was accepted at ring epoch " + lossAcceptedAt);
         }
-        if (before.version() != after.version()) {
-            lines.add("the upgrade to cluster version " + name(after.version()) + " is final");
+        if (before.version() != after.version()
+                || before.isDrainingHints() != after.isDrainingHints()) {
+            lines.add(
+                    "the upgrade to cluster version "
+                            + name(after.version())
+                            + (after.isDrainingHints()
+                                    ? " waits for hints and repairs"
+                                    : " is final"));
         }
         for (NodeId member : to.states().keySet()) {
             MemberDirectories.Registration takeover = after.directories().lastTakeoverOf(member);

@@ -189,12 +189,13 @@ final class OutageTrial implements Interceptor {
                             ? outage.toRead(bucket, cluster.partitioner().of(key))
                             : outage.toWrite(bucket, cluster.partitioner().of(key));
             boolean needsRead =
- (type == SteadyLoad.Type.OVERWRITE || type == SteadyLoad.Type.DELETE)
- && row.setting.kind() != Quorum.Kind.SLOPPY && row.setting.r() + row.setting.w() > n;
-if (obstacle == null && needsRead) {
-obstacle = outage.toRead(bucket, cluster.partitioner().of(key));
-}
-// The forecast does not count on a read that only fallbacks have served.
+                    (type == SteadyLoad.Type.OVERWRITE || type == SteadyLoad.Type.DELETE)
+                            && row.setting.kind() != Quorum.Kind.SLOPPY
+                            && row.setting.r() + row.setting.w() > n;
+            if (obstacle == null && needsRead) {
+                obstacle = outage.toRead(bucket, cluster.partitioner().of(key));
+            }
+            // The forecast does not count on a read that only fallbacks have served.
             boolean hasReadNoPrimary =
                     sample.outcome() instanceof ReadOutcome.Read read
                             && read.receipt().replicas().stream().noneMatch(Target::isPrimary);

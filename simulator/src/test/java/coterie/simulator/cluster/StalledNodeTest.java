@@ -1,10 +1,10 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.Quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.shard.Event;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,7 +89,16 @@ class StalledNodeTest {
         cluster.stall("n2", STALL_MILLIS);
         List<ListOutcome> outcomes = new ArrayList<>();
         ListRequest request =
-                new ListRequest(cluster.key().bucket(), new byte[0], null, 10, null, null, Quorum.Kind.SLOPPY, 3_000_000_000L, ListRequest.Purpose.BROWSE);
+                new ListRequest(
+                        cluster.key().bucket(),
+                        new byte[0],
+                        null,
+                        10,
+                        null,
+                        null,
+                        Quorum.Kind.SLOPPY,
+                        3_000_000_000L,
+                        ListRequest.Purpose.BROWSE);
 
         cluster.process("n5").node().ordinaryKeys().list(request, outcomes::add);
         cluster.advanceMillis(2 * TIMEOUT_MILLIS + 200);

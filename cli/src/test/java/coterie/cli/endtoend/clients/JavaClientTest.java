@@ -254,7 +254,7 @@ class JavaClientTest {
         VerificationResults results = canary.runFinalChecks(Duration.ZERO);
 
         assertThat(results.hasPassed()).isFalse();
-        assertThat(results.reportLines()).filteredOn(line -> line.startsWith("BROKEN")).hasSize(4);
+        assertThat(results.reportLines()).filteredOn(line -> line.startsWith("BROKEN")).hasSize(5);
     }
 
     @Test
@@ -264,7 +264,7 @@ class JavaClientTest {
         canary.runLoad(500, () -> canary.results().checkCount() < 50);
         assertThat(canary.runFinalChecks(Duration.ZERO).reportLines())
                 .filteredOn(line -> line.startsWith("UNKNOWN"))
-                .hasSize(3);
+                .hasSize(4);
     }
 
     @Test

@@ -121,27 +121,28 @@ final class RecordedResponses {
     /** Requires the data of 0.9.0. Only the sloppy buckets with R + W > N have changed. */
     void assertBucketPropertiesAreKept() {
         JsonNode tuned = get("/v1/buckets/tuned", Map.of());
-assertThat(tuned.path("r")).hasToString("1");
-assertThat(tuned.path("quorum").asText()).as("with R + W = N").isEqualTo("sloppy");
-assertThat(List.of("plain", "available", "exact", "latest"))
-.map(bucket -> get("/v1/buckets/" + bucket, Map.of()).path("quorum").asText())
-.containsOnly("strict");
-assertThat(get("/v1/buckets/latest", Map.of()).path("conflict").asText())
-.isEqualTo("last-write-wins");
-}
+        assertThat(tuned.path("r")).hasToString("1");
+        assertThat(tuned.path("quorum").asText()).as("with R + W = N").isEqualTo("sloppy");
+        assertThat(List.of("plain", "available", "exact", "latest"))
+                .map(bucket -> get("/v1/buckets/" + bucket, Map.of()).path("quorum").asText())
+                .containsOnly("strict");
+        assertThat(get("/v1/buckets/latest", Map.of()).path("conflict").asText())
+                .isEqualTo("last-write-wins");
+    }
 
-/** Waits until all nodes see the upgrade as final. */
-void awaitFinalUpgrade() {
-for (ApiClient node : nodes) {
-await("the upgrade is final", () -> node.getJson("/v1/cluster/upgrade").required("final").asBoolean());
-}
-}
+    /** Waits until all nodes see the upgrade as final. */
+    void awaitFinalUpgrade() {
+        for (ApiClient node : nodes) {
+            await(
+                    "the upgrade is final",
+                    () -> node.getJson("/v1/cluster/upgrade").required("final").asBoolean());
+        }
+    }
 
-void assertHintedWritesAreKept() {
+    void assertHintedWritesAreKept() {
         assertThat(entries("hinted"))
                 .isNotEmpty()
-                .allSatisfy(
-                        path -> assertValue(path.asText(), Map.of(), "hinted"));
+                .allSatisfy(path -> assertValue(path.asText(), Map.of(), "hinted"));
     }
 
     /** The feed's cursor expires 90 days after it was recorded. */

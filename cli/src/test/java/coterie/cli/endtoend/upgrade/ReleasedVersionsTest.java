@@ -319,8 +319,10 @@ class ReleasedVersionsTest {
                         dir, start("data", 5, 1, NodeUnderTest.freePorts(5).getFirst()));
 
         responses.awaitFinalUpgrade();
-responses.assertHintedWritesAreKept();
-responses.awaitSafe(); responses.assertReadsMatch(); responses.assertBucketPropertiesAreKept();
+        responses.assertHintedWritesAreKept();
+        responses.awaitSafe();
+        responses.assertReadsMatch();
+        responses.assertBucketPropertiesAreKept();
         responses.assertContextAndCursorWork();
     }
 
@@ -538,12 +540,21 @@ responses.awaitSafe(); responses.assertReadsMatch(); responses.assertBucketPrope
     void twoRegionsOpenAndConverge(String version, int recordedPort) throws Exception {
         unpack(version);
 
-        RecordedResponses responses =
-                new RecordedResponses(dir, start("regions", 3, 2, recordedPort));
+        List<String> urls = start("regions", 3, 2, recordedPort);
+        RecordedResponses responses = new RecordedResponses(dir, urls);
 
         responses.awaitSectionMatches("regions");
         responses.assertSectionsMatch("regions");
         responses.assertNoCorruption();
+
+        // Strict quorums would span the regions, so only the operator begins this upgrade.
+        String url = "--url=" + urls.getFirst();
+        assertThat(CliResult.run("upgrade", url).assertSuccess()).contains("is not final");
+        PartitionableCluster.await(
+                "the upgrade is final",
+                () -> CliResult.run("upgrade", "--finalize", url).status() == 0);
+        responses.awaitFinalUpgrade();
+        responses.assertSectionsMatch("regions");
     }
 
     /** The node was killed when only some rows of 0.4.0 had their checksums. */
