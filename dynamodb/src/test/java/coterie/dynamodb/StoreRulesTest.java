@@ -464,11 +464,26 @@ class StoreRulesTest {
     }
 
     @Test
-    void aFurtherIndexRestartsTheBackfill() {
+    void aFurtherIndexRestartsTheFirstPassOfTheBackfill() {
+        assertFurtherIndexIsComplete(
+                () -> cluster.await(() -> keys.accessCount(Access.WRITE_ITEM) > 1_900));
+    }
+
+    @Test
+    void aFurtherIndexRestartsTheSecondPassOfTheBackfill() {
+        assertFurtherIndexIsComplete(() -> {
+            cluster.await(() -> keys.accessCount(Access.WRITE_ITEM) >= 2_000);
+            long pages = keys.accessCount(Access.RANGE);
+            // The first pass has a few pages left, and the second has about 30.
+            cluster.await(() -> keys.accessCount(Access.RANGE) > pages + 12);
+        });
+    }
+
+    private void assertFurtherIndexIsComplete(Runnable advanceBackfill) {
         IntStream.range(0, 1_000)
                 .forEach(i -> cluster.callSuccessfully("PutItem", put("k" + i, "a")));
         cluster.callSuccessfully("UpdateTable", Requests.addIndex("tbl", "h"));
-        cluster.await(() -> keys.accessCount(Access.WRITE_ITEM) > 1_900);
+        advanceBackfill.run();
         cluster.callSuccessfully("UpdateTable", Requests.addIndex("tbl", "id"));
         assertThat(
                         cluster.callSuccessfully("DescribeTable", tableRequest())

@@ -112,6 +112,9 @@ final class Readiness {
 
     /** Why default requests would fail, or null. */
     private @Nullable String obstacle() {
+        if (isNew && node.metadata().isDrainingHints() && absentMembers().isEmpty()) {
+            return describeForming();
+        }
         String obstacle =
                 node.mayServeStrict(nanos()) && node.healthOf(node.self()) != Health.CUT_OFF
                         ? reads.obstacle()

@@ -268,7 +268,8 @@ public final class Restore {
         List<String> buckets = new BackupCoverage(metadata, missing).incompleteBuckets();
         if (!buckets.isEmpty()) {
             throw new IOException(
-                    "there is no backup of %s, so buckets may lack acknowledged writes (%s). Give those backups too, or accept the loss with --allow-missing"
+                    ("there is no backup of %s, so buckets may lack acknowledged writes (%s)."
+                                    + " Give those backups too, or accept the loss with --allow-missing")
                             .formatted(missing, String.join("; ", buckets)));
         }
     }

@@ -19,7 +19,8 @@ import picocli.CommandLine.Mixin;
         name = "delete",
         description = {
             "Deletes a key. It succeeds whether or not the key exists.",
-            "If too few replicas respond, it fails. With a sloppy quorum or R + W <= N, it warns instead that earlier values may survive: repeat it once the cluster is safe."
+            "If too few replicas respond, it fails. With a sloppy quorum or R + W <= N, it warns"
+                    + " instead that earlier values may survive: repeat it once the cluster is safe."
         },
         footer = "coterie delete cities zurich",
         modelTransformer = HiddenOptions.IfAbsent.class,

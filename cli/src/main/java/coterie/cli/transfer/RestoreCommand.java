@@ -80,7 +80,8 @@ public final class RestoreCommand implements Subcommand {
     @Option(
             names = "--allow-missing",
             description =
-                    "restore one node even if some other members do not respond; with --whole-cluster, even if missing backups may hold acknowledged writes")
+                    "restore one node even if some other members do not respond; with"
+                            + " --whole-cluster, even if missing backups may hold acknowledged writes")
     private boolean allowsMissing;
 
     @Override

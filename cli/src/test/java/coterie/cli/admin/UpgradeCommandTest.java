@@ -9,7 +9,9 @@ import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.server.FirstReleaseCluster;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -78,9 +80,9 @@ class UpgradeCommandTest {
                         new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
             ApiClient api = cluster.api(0);
             assertThat(api.getJson(UPGRADE).get("becomingStrict")).hasToString("[]");
-            cluster.run(0, "bucket", "carts", "--w", "all").assertSuccess();
-            cluster.run(0, "bucket", "fast", "--r", "1").assertSuccess();
-            cluster.run(0, "bucket", "chosen", "--quorum", "strict").assertSuccess();
+            setProperties(api, "carts", "{\"w\":\"all\"}");
+            setProperties(api, "fast", "{\"r\":1}");
+            setProperties(api, "chosen", "{\"quorum\":\"strict\"}");
 
             assertThat(api.getJson(UPGRADE).get("becomingStrict")).hasToString("[\"carts\"]");
             assertThat(cluster.run(0, "upgrade").assertSuccess())
@@ -98,6 +100,11 @@ class UpgradeCommandTest {
                     .contains("is final")
                     .doesNotContain("strict");
         }
+    }
+
+    private static void setProperties(ApiClient api, String bucket, String json) {
+        api.request("PUT", "/v1/buckets/" + bucket, Map.of(), json.getBytes(StandardCharsets.UTF_8))
+                .requireSuccess();
     }
 
     private static Stream<String> quorums(ApiClient api) {

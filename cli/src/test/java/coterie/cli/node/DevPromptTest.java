@@ -27,11 +27,11 @@ class DevPromptTest {
 
             assertThat(prompt.run("partition n1")).isEqualTo("cut off from the other nodes: n1");
             cluster.run(1, "put", "b", "majority", "v").assertSuccess();
-            assertThat(cluster.run(0, "put", "b", "two", "v").err()).contains("quorum-not-met");
+            assertThat(cluster.run(0, "put", "b", "two", "v").err()).contains("n2", "n3");
             assertThat(prompt.run("kill n1")).isEqualTo("killed n1");
             assertThat(prompt.run("start n1")).isEqualTo("started n1");
             assertThat(prompt.run("status")).endsWith("\ncut off from the other nodes: n1");
-            assertThat(cluster.run(0, "get", "b", "majority").err()).contains("quorum-not-met");
+            assertThat(cluster.run(0, "get", "b", "majority").err()).contains("n2", "n3");
 
             assertThat(prompt.run("heal")).isEqualTo("healed");
             assertThat(prompt.run("wait")).isEqualTo("settled");

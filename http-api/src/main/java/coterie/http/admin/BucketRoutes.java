@@ -222,7 +222,8 @@ public final class BucketRoutes {
                 && !properties.equals(properties.strictIfOverlapping())) {
             throw new RequestRejectedException(
                     Problem.notReady(
-                            "the upgrade is about to make this bucket strict; choose a sloppy quorum once the upgrade is final, or send Coterie-Quorum: sloppy"));
+                            "the upgrade is about to make this bucket strict; choose a sloppy"
+                                    + " quorum once the upgrade is final, or send Coterie-Quorum: sloppy"));
         }
     }
 

@@ -372,29 +372,30 @@ final class MapWorkload {
                             }
                         });
         if (random.nextInt(4) == 0) {
-            // A sloppy write leaves copies of the record in hints.
-            KeyWrite flagUpdate =
-                    new KeyWrite.UpdateMap(
-                            new MapUpdate(
-                                    List.of(MapEntry.flag("touched")),
-                                    List.of(),
-                                    List.of(),
-                                    1 << 20));
-            anyNode()
-                    .ordinaryKeys()
-                    .put(
-                            new PutRequest(
-                                    key,
-                                    flagUpdate,
-                                    null,
-                                    null,
-                                    null,
-                                    ReplicaCount.Symbolic.ONE,
-                                    Quorum.Kind.SLOPPY,
-                                    TIMEOUT_NANOS,
-                                    null),
-                            _ -> {});
+            sendSloppyUpdate(key);
         }
+    }
+
+    /** A sloppy write leaves copies of the record in hints. */
+    private void sendSloppyUpdate(Key key) {
+        KeyWrite flagUpdate =
+                new KeyWrite.UpdateMap(
+                        new MapUpdate(
+                                List.of(MapEntry.flag("touched")), List.of(), List.of(), 1 << 20));
+        anyNode()
+                .ordinaryKeys()
+                .put(
+                        new PutRequest(
+                                key,
+                                flagUpdate,
+                                null,
+                                null,
+                                null,
+                                ReplicaCount.Symbolic.ONE,
+                                Quorum.Kind.SLOPPY,
+                                TIMEOUT_NANOS,
+                                null),
+                        _ -> {});
     }
 
     int acknowledgedCount() {

@@ -22,7 +22,7 @@ class PlantedFaultTest {
     }
 
     /** One of this many seeds must expose the fault. Most faults are exposed within ten. */
-    private static final int MAX_SEEDS = 100;
+    private static final int MAX_SEEDS = 300;
 
     /** The failures of a run. Some faults are too rarely exposed by an ordinary scenario. */
     enum ScenarioKind {

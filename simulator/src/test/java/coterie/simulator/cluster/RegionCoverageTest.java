@@ -29,11 +29,13 @@ class RegionCoverageTest extends TwoRegions {
     @Test
     void aListingNamesARegionOnlyWhileAllOfItIsUnreachable() {
         isolateEast();
-        for (Quorum.Kind kind :
-                List.of(Quorum.Kind.SLOPPY, Quorum.Kind.LOCAL, Quorum.Kind.STRICT)) {
+        for (Quorum.Kind kind : List.of(Quorum.Kind.SLOPPY, Quorum.Kind.LOCAL)) {
             assertThat(missingRegions(home.getFirst(), kind)).containsExactly(EAST);
             assertThat(missingRegions(east.getFirst(), kind)).containsExactly("home");
         }
+        assertThat(missingRegions(home.getFirst(), Quorum.Kind.STRICT))
+                .as("the other region can acknowledge no strict write")
+                .isEmpty();
 
         cluster.network().heal();
         east.getLast().crash();

@@ -233,7 +233,7 @@ class JavaClientTest {
                                 .assertSuccess()
                                 .lines()
                                 .filter(line -> line.startsWith("ok ")))
-                .hasSize(4);
+                .hasSize(5);
         assertThat(cluster.run(0, "keys", "coterie-verify", "--strong").assertSuccess()).isEmpty();
         assertThat(cluster.run(0, "export", "coterie-verify").assertSuccess()).isEmpty();
     }

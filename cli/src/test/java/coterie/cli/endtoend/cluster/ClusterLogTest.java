@@ -48,7 +48,7 @@ class ClusterLogTest {
                     "member n3 is unreachable",
                     "no metadata leader",
                     "n1 has no ring lease");
-            CliResult.run("put", "b", "k", "v", "--w=1", url).assertSuccess();
+            CliResult.run("put", "b", "k", "v", "--w=1", "--quorum=sloppy", url).assertSuccess();
             awaitLines("hints for n2 are pending: 1");
 
             prompt.println("start n2");

@@ -140,11 +140,9 @@ class TunedQuorumsEndToEndTest {
         restartThirdNode();
     }
 
-    /**
-     * The export of 0.7.0 fails on {@code Coterie-Partial}, and clients precede a delete by HEAD.
-     */
+    /** Clients precede a delete by HEAD. */
     @Test
-    void withTwoReplicasAndANodeDownOnlyDeletesArePartial() throws Exception {
+    void withTwoReplicasAndANodeDownOnlyDeletesFail() throws Exception {
         cluster.run(0, "bucket", "pairs", "--n=2", "--r=1", "--w=2", TIMEOUT).assertSuccess();
         awaitEndOfChange("pairs");
         overwriteAll("pairs", "old");
@@ -158,7 +156,8 @@ class TunedQuorumsEndToEndTest {
                 .hasSameSizeAs(KEYS);
         for (String method : List.of("HEAD", "DELETE")) {
             assertThat(paths.stream().map(path -> api(0).request(method, path, overlap, null)))
-                    .anyMatch(response -> response.header(PARTIAL) != null);
+                    .anyMatch(response -> response.status() == 503)
+                    .allMatch(response -> response.header(PARTIAL) == null);
         }
         restartThirdNode();
         // Another test exports all buckets with a node down.
@@ -175,8 +174,8 @@ class TunedQuorumsEndToEndTest {
         configure("users", "--n=3");
 
         assertThat(KEYS.stream().map(key -> api(0).get("/v1/kv/users/" + key)))
-                .anyMatch(ApiClient.ApiResponse::isPartial)
-                .allMatch(read -> read.status() == 200 || read.isPartial());
+                .anyMatch(read -> read.status() == 503)
+                .allMatch(read -> read.status() == 200 || read.status() == 503);
         assertThat(cluster.run(0, "export", "users").err()).contains("The export is incomplete");
         assertThat(cluster.run(0, "export-all", directory.resolve("dump"), "--allow-missing").err())
                 .contains("(users)", "incomplete: ");
