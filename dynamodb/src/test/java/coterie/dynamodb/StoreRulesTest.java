@@ -491,8 +491,9 @@ class StoreRulesTest {
                 .containsExactly("ACTIVE", "CREATING", "CREATING");
         cluster.crash(1);
         time.advanceMillis(30_000);
-        assertThat(scanIndex("h")).hasSize(1_000);
+        // The newer index comes first, because reading an item repairs its entries.
         assertThat(scanIndex("id")).hasSize(1_000);
+        assertThat(scanIndex("h")).hasSize(1_000);
     }
 
     @Test
