@@ -118,8 +118,15 @@ final class Readiness {
         String obstacle =
                 node.mayServeStrict(nanos()) && node.healthOf(node.self()) != Health.CUT_OFF
                         ? reads.obstacle()
-                        : "the node is cut off from a majority; it cannot reach " + absentMembers();
+                        : describeCutOff();
         return obstacle == null || hasBucketThatNeedsNoMajority() ? null : obstacle;
+    }
+
+    private String describeCutOff() {
+        List<NodeId> absent = absentMembers();
+        return absent.isEmpty()
+                ? "the node has no ring lease; see 'coterie status'"
+                : "the node is cut off from a majority; it cannot reach " + absent;
     }
 
     /**

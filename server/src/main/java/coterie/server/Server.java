@@ -432,7 +432,7 @@ public final class Server {
     boolean awaitReady(Set<NodeId> running) throws InterruptedException {
         boolean isReady = readiness.await(running, shardWatcher::delaysReadiness);
         if (isReady) {
-            timeline.onReady();
+            timeline.onAccepting(() -> gate.notReadyReason() == null);
         }
         return isReady;
     }

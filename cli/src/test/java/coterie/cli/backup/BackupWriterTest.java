@@ -99,7 +99,11 @@ class BackupWriterTest {
         assertThat(files).extracting(StoredFile::source).containsExactly("b", "b", "Orders");
         assertThat(withoutContexts(store.lines(files.get(0))))
                 .hasSize(3)
-                .containsExactlyInAnyOrderElementsOf(withoutContexts(ordinaryLines));
+                .containsExactlyInAnyOrderElementsOf(
+                        withoutContexts(
+                                ordinaryLines.stream()
+                                        .filter(line -> !strongLines.contains(line))
+                                        .toList()));
         assertThat(store.lines(files.get(1))).isEqualTo(strongLines);
         assertThat(store.lines(files.get(2)))
                 .containsExactlyInAnyOrderElementsOf(
@@ -186,15 +190,19 @@ class BackupWriterTest {
     }
 
     @Test
-    void oneReplicaOfStrongKeysIsNotEnoughForABackup() {
+    void oneReplicaIsNotEnoughForABackup() throws IOException {
         RecordingStore store = new RecordingStore(directory);
 
         assertThatThrownBy(() -> BackupWriter.write("id", NODES.subList(0, 1), store, work))
                 .isInstanceOf(ProblemException.class)
-                .hasMessageContainingAll(
-                        "incomplete: ", "partition 0", "n2 has no backup", "5 more");
-
+                .hasMessageContainingAll("incomplete: ", "[n2, n3]", "b: 8 partitions");
         assertThat(store.names()).isEmpty();
+
+        BackupManifest rest =
+                BackupWriter.write(
+                        "id", NODES.subList(0, 1), store, work, BackupWriter.Mode.ALLOW_GAPS);
+        assertThat(String.join("\n", rest.gaps()))
+                .contains("b: 8 partitions", "partition 0", "n2 has no backup", "5 more");
     }
 
     @Test

@@ -127,7 +127,11 @@ class ObservabilityTest {
             await(
                     "the explanation shows a hint",
                     () ->
-                            steps(explain(cluster, nodeIndex(list.at("/primaries/0")), put))
+                            steps(
+                                            explain(
+                                                    cluster,
+                                                    nodeIndex(list.at("/primaries/0")),
+                                                    put.with("Coterie-Quorum", "sloppy")))
                                     .stream()
                                     .anyMatch(hinted::contains));
             assertThat(

@@ -11,6 +11,8 @@ import coterie.ring.NodeId;
 import coterie.telemetry.Logging;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
@@ -32,6 +34,7 @@ public final class Timeline {
     private final RepairLines repair;
     private final boolean isBootstrapping;
     private ClusterMetadata metadata;
+    private @Nullable BooleanSupplier awaitedReadiness;
     private Phase phase = Phase.STARTING;
 
     private enum Phase {
@@ -66,10 +69,11 @@ public final class Timeline {
         shards.getFirst().mailbox().post(this::samplePeriodically);
     }
 
-    public synchronized void onReady() {
+    /** A node that accepts requests need not be ready yet, so that is logged when it happens. */
+    public synchronized void onAccepting(BooleanSupplier isReady) {
         if (phase == Phase.STARTING) {
             phase = Phase.READY;
-            write(node.self() + " is ready: " + MetadataLines.summary(metadata));
+            awaitedReadiness = isReady;
             sample();
         }
     }
@@ -113,6 +117,10 @@ public final class Timeline {
     }
 
     private synchronized void sample() {
+        if (awaitedReadiness != null && awaitedReadiness.getAsBoolean()) {
+            awaitedReadiness = null;
+            write(node.self() + " is ready: " + MetadataLines.summary(metadata));
+        }
         if (isObserving()) {
             metadata.membership().states().keySet().forEach(this::observeMember);
             observeLeader();

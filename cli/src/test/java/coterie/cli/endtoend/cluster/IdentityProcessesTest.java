@@ -631,7 +631,10 @@ class IdentityProcessesTest {
         assertThat(restarted.exitStatus()).isEqualTo(1);
         assertThat(restarted.stderr()).contains("predates the join of [n2]");
         Files.delete(metadataLog);
-        awaitReady(launch("one", "n1", 0, "--join", "127.0.0.1:" + peerPorts.get(1)));
+        // The only voter has lost its log, so the node accepts requests, but has no ring lease.
+        NodeUnderTest rejoined = launch("one", "n1", 0, "--join", "127.0.0.1:" + peerPorts.get(1));
+        PartitionableCluster.await(
+                "n1 accepts requests", () -> rejoined.stderr().contains("Not ready"));
         assertThat(isActive(0, "n2")).isTrue();
     }
 

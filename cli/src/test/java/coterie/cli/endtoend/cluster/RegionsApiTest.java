@@ -116,9 +116,10 @@ class RegionsApiTest {
                 .update("during", _ -> new byte[1])
                 .join();
 
-        assertThat(cluster.run(EAST + 1, "keys", "split").assertSuccess())
+        assertThat(cluster.run(EAST + 1, "keys", "split", "--quorum=local").assertSuccess())
                 .isEqualTo("before\nduring\n");
-        assertThat(cluster.run(HOME, "keys", "split").assertSuccess()).isEqualTo("before\n");
+        assertThat(cluster.run(HOME, "keys", "split", "--quorum=local").assertSuccess())
+                .isEqualTo("before\n");
         assertThat(
                         cluster.api(EAST)
                                 .request(
@@ -128,6 +129,7 @@ class RegionsApiTest {
                                         null)
                                 .status())
                 .isEqualTo(503);
+        assertThat(cluster.run(EAST, "keys", "split").status()).isEqualTo(1);
         assertThat(cluster.run(EAST, "export", "split").status()).isEqualTo(1);
         assertThat(cluster.run(HOME, "status").assertSuccess())
                 .contains("health: degraded", "The region east is unreachable")

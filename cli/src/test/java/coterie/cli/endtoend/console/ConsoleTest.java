@@ -260,6 +260,7 @@ class ConsoleTest extends ConsoleFixture {
         open("try");
         browser.type("Key", key);
         browser.choose("Write quorum (W)", "3");
+        browser.choose("Quorum type", "sloppy");
         cluster.kill(dead.charAt(1) - '1');
         try {
             browser.awaitText("Degraded");
@@ -303,7 +304,7 @@ class ConsoleTest extends ConsoleFixture {
     void advisorRecommendsQuorumsAfterWritesAndLoadViewShowsTraffic() throws IOException {
         open("advisor");
         browser.press("Make 400 trial writes");
-        browser.awaitText("Now Recommended Setting N=3 R=2 W=2, sloppy .*Decided by");
+        browser.awaitText("Now Recommended Setting N=3 R=2 W=2, strict .*Decided by");
         assertThat(browser.text()).doesNotContain("cheapest");
         browser.press("All settings");
         browser.awaitText("is the cheapest.*R = 1, W = 1 .*% and .*%, from \\d+");
@@ -323,7 +324,7 @@ class ConsoleTest extends ConsoleFixture {
                 .containsPattern(
                         "writes; but it tolerates fewer failures than the current N=3 R=2 W=2")
                 .containsPattern("\n3 +3 +0.0 .*\n\n +NOW +RECOMMENDED\n")
-                .endsWith("  coterie bucket BUCKET --r 1 --w quorum --quorum sloppy\n");
+                .endsWith("  coterie bucket BUCKET --r 1 --w quorum --quorum strict\n");
 
         cluster.run(0, "bucket", "prices", "--w", "3", "--quorum", "strict").assertSuccess();
         browser.type("Bucket (optional)", "prices");
@@ -353,7 +354,7 @@ class ConsoleTest extends ConsoleFixture {
                 () ->
                         get(hostile).startsWith("404")
                                 && browser.text().contains("carts <img src=x>"));
-        browser.awaitText("carts anonymous write 1 of 3, sloppy \\*");
+        browser.awaitText("carts anonymous write 1 of 3, strict \\*");
         assertLongKeyLeavesTheFiguresInView();
         browser.assertAccessible("load");
     }
@@ -384,13 +385,13 @@ class ConsoleTest extends ConsoleFixture {
         browser.type("Bucket (optional)", "rates");
         browser.type("Required fresh reads (%)", "100");
         browser.press("Advise");
-        browser.awaitText("'rates' looks idle.*N=2 R=2 W=2, sloppy N=2 R=1 W=2, strict");
+        browser.awaitText("'rates' looks idle.*N=2 R=2 W=2, strict N=2 R=1 W=2, strict");
         browser.awaitText("Decided by the rule R \\+ W > N.*coterie bucket rates --r 1 ");
         browser.assertAccessible("advisor-idle");
 
         browser.choose("Replicas (N)", "3");
         browser.press("Advise");
-        browser.awaitText("N=2 R=2 W=2, sloppy N=3 .*coterie bucket rates --n 3 ");
+        browser.awaitText("N=2 R=2 W=2, strict N=3 .*coterie bucket rates --n 3 ");
         assertThat(cluster.run(1, "advise", "--bucket", "ratse").assertSuccess())
                 .contains("The bucket 'ratse' is unknown")
                 .doesNotContain("checked reads");
@@ -401,6 +402,8 @@ class ConsoleTest extends ConsoleFixture {
     @Test
     void trialViewNamesTheSettingsOfTheWriteAndTheRead() {
         open("try");
+        browser.awaitText("write and the read both use these settings, the read sees");
+        browser.choose("Quorum type", "sloppy");
         browser.awaitText(
                 "write and the read both use these settings.*unless either used a fallback");
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
 import java.io.IOException;
@@ -411,7 +412,27 @@ final class RecordedResponses {
         return live;
     }
 
+    /** The only response that may change: a sloppy bucket with R + W > N becomes strict. */
+    private static boolean becomesStrict(JsonNode entry) {
+        JsonNode properties = entry.at("/1/1");
+        return entry.at("/0/1").asText().startsWith("/v1/buckets/")
+                && properties.path("quorum").asText().equals("sloppy")
+                && ApiClient.quorumsOverlap(properties);
+    }
+
     private void assertResponse(JsonNode entry, Set<String> ignored) {
+        if (becomesStrict(entry)
+                && get("/v1/cluster/upgrade", Map.of())
+                        .path("clusterVersion")
+                        .asText()
+                        .equals("0.10")) {
+            JsonNode strict = entry.deepCopy();
+            ((ObjectNode) strict.at("/1/1")).put("quorum", "strict");
+            await(
+                    "the response matches " + strict,
+                    () -> matchesEntry(strict, replay(entry), ignored));
+            return;
+        }
         ApiClient.ApiResponse response = replay(entry);
         assertThat(matchesEntry(entry, response, ignored))
                 .as(
