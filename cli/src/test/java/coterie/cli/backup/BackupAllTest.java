@@ -49,7 +49,9 @@ class BackupAllTest {
                                         .status()
                                 == 200);
         cluster.run(0, "put", "orders", "ann", "tea", "--w=all").assertSuccess();
-        cluster.awaitSafe();
+        if (nodesPerRegion > 1) {
+            cluster.awaitSafe();
+        }
     }
 
     private CliResult backUp(int node, String option) {
@@ -177,7 +179,7 @@ class BackupAllTest {
         PartitionableCluster.await(
                 "east knows of strong keys", () -> cluster.api(3).hasStrongKeys());
         IntStream.range(0, 3).forEach(cluster::kill);
-        cluster.run(3, "put", "local", "eve", "coffee").assertSuccess();
+        cluster.run(3, "put", "local", "eve", "coffee", "--quorum=local").assertSuccess();
 
         assertThat(backUp(3, "--work=" + data).err())
                 .contains("backup-failed", "region home is cut off", "--allow-missing");

@@ -128,11 +128,20 @@ class RestoreAllTest {
         return result.err();
     }
 
-    /** Returns the bucket's keys and siblings, without the fields that a restore assigns again. */
+    /**
+     * Returns the bucket's ordinary or strong keys and their siblings, without the fields that a
+     * restore assigns again.
+     */
     private static List<JsonNode> contents(String... exportArguments) {
         Object[] arguments =
                 Stream.concat(Stream.of("export"), Stream.of(exportArguments)).toArray();
-        return parse(cluster.run(0, arguments).assertSuccess().lines().toArray(String[]::new));
+        boolean isStrong = List.of(exportArguments).contains("--strong");
+        return parse(
+                cluster.run(0, arguments)
+                        .assertSuccess()
+                        .lines()
+                        .filter(line -> isStrong || !line.contains("\"version\":"))
+                        .toArray(String[]::new));
     }
 
     private static List<JsonNode> parse(String... lines) {

@@ -398,8 +398,8 @@ class ExportCompletenessTest {
             assertThat(cluster.run(0, "keys", "single").assertSuccess()).hasLineCount(20);
             assertThat(cluster.api(0).bucketProperties("single").path("n").asInt()).isEqualTo(1);
             assertThat(cluster.run(0, "export", "b").assertSuccess())
-                    .hasLineCount(1)
-                    .contains("\"old\"", "\"sibling\"");
+                    .hasLineCount(2)
+                    .contains("\"old\"", "\"sibling\"", "\"version\"");
             assertThat(cluster.run(0, "export", "b", "--strong").assertSuccess())
                     .hasLineCount(1)
                     .contains("\"new\"");

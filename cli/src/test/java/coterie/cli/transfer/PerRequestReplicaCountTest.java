@@ -82,9 +82,12 @@ class PerRequestReplicaCountTest {
                     client, Request.of("DELETE", "/v1/kv/deleted?prefix=k").with("Coterie-N", "1"));
 
             cluster.kill(2);
-            assertPartial(client, Request.of("GET", "/v1/kv/degraded"));
+            assertThat(api.get("/v1/kv/degraded").status()).isEqualTo(503);
+            assertPartial(
+                    client, Request.of("GET", "/v1/kv/degraded").with("Coterie-Quorum", "sloppy"));
             assertThat(
-                            client.bucket("degraded", Codec.BYTES, (first, _) -> first)
+                            client.with("Coterie-Quorum", "sloppy")
+                                    .bucket("degraded", Codec.BYTES, (first, _) -> first)
                                     .keys("", null)
                                     .join()
                                     .isPartial())

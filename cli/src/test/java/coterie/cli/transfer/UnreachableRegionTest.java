@@ -48,6 +48,9 @@ class UnreachableRegionTest {
                         3,
                         2,
                         new SettingSources().flag(Setting.RING_LEASE, "3s"));
+        for (String bucket : List.of("orders@", "empty")) {
+            cluster.run(HOME, "bucket", bucket, "--quorum=local").assertSuccess();
+        }
         cluster.awaitSafe();
 
         cluster.run(EAST, "put", "--strong", "stock", "k", "v").assertSuccess();
@@ -147,6 +150,15 @@ class UnreachableRegionTest {
             assertThat(result.err())
                     .contains("the region " + otherRegion(node) + " is unreachable");
         }
+    }
+
+    @Test
+    void strictListingIsCompleteOrFails() {
+        CliResult complete = cluster.run(HOME, "keys", "strict");
+
+        assertThat(complete.status()).isZero();
+        assertThat(complete.err()).isEmpty();
+        assertThat(cluster.run(EAST, "keys", "strict").status()).isOne();
     }
 
     @Test
