@@ -142,8 +142,9 @@ class TunedQuorumsEndToEndTest {
 
     /** Clients precede a delete by HEAD. */
     @Test
-    void withTwoReplicasAndANodeDownOnlyDeletesFail() throws Exception {
-        cluster.run(0, "bucket", "pairs", "--n=2", "--r=1", "--w=2", TIMEOUT).assertSuccess();
+    void withTwoSloppyReplicasAndANodeDownOnlyDeletesArePartial() throws Exception {
+        cluster.run(0, "bucket", "pairs", "--n=2", "--r=1", "--w=2", "--quorum=sloppy", TIMEOUT)
+                .assertSuccess();
         awaitEndOfChange("pairs");
         overwriteAll("pairs", "old");
         killThirdNode();
@@ -156,8 +157,7 @@ class TunedQuorumsEndToEndTest {
                 .hasSameSizeAs(KEYS);
         for (String method : List.of("HEAD", "DELETE")) {
             assertThat(paths.stream().map(path -> api(0).request(method, path, overlap, null)))
-                    .anyMatch(response -> response.status() == 503)
-                    .allMatch(response -> response.header(PARTIAL) == null);
+                    .anyMatch(response -> response.header(PARTIAL) != null);
         }
         restartThirdNode();
         // Another test exports all buckets with a node down.
