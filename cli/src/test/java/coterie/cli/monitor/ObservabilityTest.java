@@ -122,18 +122,7 @@ class ObservabilityTest {
                     .doesNotContain("private", "propose");
 
             cluster.kill(nodeIndex(list.at("/primaries/2")));
-            List<String> hinted =
-                    List.of("hint", "store for " + list.at("/primaries/2").asText() + " ok");
-            await(
-                    "the explanation shows a hint",
-                    () ->
-                            steps(
-                                            explain(
-                                                    cluster,
-                                                    nodeIndex(list.at("/primaries/0")),
-                                                    put.with("Coterie-Quorum", "sloppy")))
-                                    .stream()
-                                    .anyMatch(hinted::contains));
+            awaitExplanationOfHint(cluster, list, put.with("Coterie-Quorum", "sloppy"));
             assertThat(
                             cluster.run(nonReplica, "top", "--count=1", "--interval=100ms")
                                     .assertSuccess())
@@ -332,5 +321,16 @@ class ObservabilityTest {
         PartitionableCluster.await(
                 "the status is logged", () -> contentOf(audit.toFile()).contains("b?all=true "));
         assertThat(contentOf(audit.toFile())).containsPattern("ann.*begins DELETE .*all=true");
+    }
+
+    private static void awaitExplanationOfHint(
+            EmbeddedCluster cluster, JsonNode list, Request put) {
+        List<String> hinted =
+                List.of("hint", "store for " + list.at("/primaries/2").asText() + " ok");
+        await(
+                "the explanation shows a hint",
+                () ->
+                        steps(explain(cluster, nodeIndex(list.at("/primaries/0")), put)).stream()
+                                .anyMatch(hinted::contains));
     }
 }

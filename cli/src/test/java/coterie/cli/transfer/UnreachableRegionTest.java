@@ -154,10 +154,7 @@ class UnreachableRegionTest {
 
     @Test
     void strictListingIsCompleteOrFails() {
-        CliResult complete = cluster.run(HOME, "keys", "strict");
-
-        assertThat(complete.status()).isZero();
-        assertThat(complete.err()).isEmpty();
+        cluster.run(HOME, "keys", "strict").assertSuccess();
         assertThat(cluster.run(EAST, "keys", "strict").status()).isOne();
     }
 

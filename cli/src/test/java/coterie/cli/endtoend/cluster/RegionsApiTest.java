@@ -98,6 +98,7 @@ class RegionsApiTest {
 
     @Test
     void isolatedRegionServesLocalRequestsAndListingsButNoExport() {
+        cluster.run(HOME, "bucket", "split", "--quorum=local").assertSuccess();
         cluster.run(HOME, "put", "split", "before", "v", "--w", "all", "--quorum", "strict")
                 .assertSuccess();
         cluster.localCluster()
@@ -116,10 +117,9 @@ class RegionsApiTest {
                 .update("during", _ -> new byte[1])
                 .join();
 
-        assertThat(cluster.run(EAST + 1, "keys", "split", "--quorum=local").assertSuccess())
+        assertThat(cluster.run(EAST + 1, "keys", "split").assertSuccess())
                 .isEqualTo("before\nduring\n");
-        assertThat(cluster.run(HOME, "keys", "split", "--quorum=local").assertSuccess())
-                .isEqualTo("before\n");
+        assertThat(cluster.run(HOME, "keys", "split").assertSuccess()).isEqualTo("before\n");
         assertThat(
                         cluster.api(EAST)
                                 .request(
@@ -129,7 +129,7 @@ class RegionsApiTest {
                                         null)
                                 .status())
                 .isEqualTo(503);
-        assertThat(cluster.run(EAST, "keys", "split").status()).isEqualTo(1);
+
         assertThat(cluster.run(EAST, "export", "split").status()).isEqualTo(1);
         assertThat(cluster.run(HOME, "status").assertSuccess())
                 .contains("health: degraded", "The region east is unreachable")
