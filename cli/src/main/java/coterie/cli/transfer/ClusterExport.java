@@ -166,7 +166,7 @@ final class ClusterExport {
     }
 
     private void writeKeys(BucketPart part, ExportCommand.Output out) {
-        ApiClient reader = part.strong() ? api : regions.readerOfAllKeys(api);
+        ApiClient reader = part.strong() ? api : readerOfOrdinaryKeys(part);
         String readQuorum = readQuorum(reader, part);
         if (readQuorum == null) {
             omissions.add(
@@ -189,6 +189,14 @@ final class ClusterExport {
                 () -> onPartialRead(part),
                 headers,
                 new ExportCommand.Output(out.bytes(), out.after(), onPage, out.onDeleted()));
+    }
+
+    /** Where a strict read fails, a sloppy one returns the rest, and says if that is incomplete. */
+    private ApiClient readerOfOrdinaryKeys(BucketPart part) {
+        ApiClient reader = regions.readerOfAllKeys(api);
+        return !buckets.unreachableMembers().isEmpty() && probe(reader, part, null).status() == 503
+                ? reader.withHeader("Coterie-Quorum", "sloppy")
+                : reader;
     }
 
     private void onPartialRead(BucketPart part) {

@@ -178,7 +178,7 @@ class TunedQuorumsEndToEndTest {
                 .allMatch(read -> read.status() == 200 || read.status() == 503);
         assertThat(cluster.run(0, "export", "users").err()).contains("The export is incomplete");
         assertThat(cluster.run(0, "export-all", directory.resolve("dump"), "--allow-missing").err())
-                .contains("(users)", "incomplete: ");
+                .contains("users)", "incomplete: ");
         assertThat(
                         cluster.run(0, "backup-all", directory.resolve("backup"), "--allow-missing")
                                 .err())
