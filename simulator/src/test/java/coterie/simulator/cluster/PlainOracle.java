@@ -607,9 +607,8 @@ final class PlainOracle {
             if (hasFallbacks && (hasCoordinator || !isWrite)) {
                 candidates.addAll(fallbacks(ring, key, state));
             }
-            boolean mayLackEarlierQuorum =
-                    !isSloppy
-                            && !bucket.earlierN().isEmpty()
+            // After w was raised, a read must also find the writes of the earlier w.
+boolean mayLackEarlierQuorum = !isSloppy && bucket.quorumChange().isInProgress()
                             && !healthy.containsAll(
                                     PlainTimeline.primaries(ring, key, largestN(bucket)));
             if (mayLackEarlierQuorum
