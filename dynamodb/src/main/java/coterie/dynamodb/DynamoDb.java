@@ -53,8 +53,7 @@ public final class DynamoDb {
                                         new LocalNodeServices(node),
                                         loop.environment(),
                                         loop.mailbox(),
-                                        offloading,
-                                        loops.size()))
+                                        offloading))
                         .toList(),
                 acceptsNoOpOptions);
     }

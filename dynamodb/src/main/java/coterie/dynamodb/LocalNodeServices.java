@@ -9,6 +9,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
+import coterie.storage.memory.Quota;
 import coterie.storage.version.Value;
 import java.util.List;
 
@@ -63,12 +64,8 @@ record LocalNodeServices(Node node) implements NodeServices {
         return node.firstShardBudget();
     }
 
-    /**
-     * DynamoDB requests may use half as much memory as the node's limit for records, in addition to
-     * that limit.
-     */
     @Override
-    public long maxRequestMemoryBytes() {
-        return node.settings().maxRecordMemoryBytes() / 2;
+    public Quota itemMemory() {
+        return node.memory().items();
     }
 }

@@ -17,6 +17,7 @@ import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.ring.Key;
 import coterie.ring.Partitioner;
+import coterie.storage.memory.Quota;
 import coterie.storage.testkit.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,8 @@ import java.util.stream.Stream;
  * {@code dynamodb.echo-options}.
  */
 final class FakeDynamoCluster {
+    private final Quota itemMemory = new Quota("bytes", 64 << 20);
+
     final VirtualTime time = new VirtualTime();
     final ScriptedStrongKeys keys = new ScriptedStrongKeys(time);
     BiPredicate<Role, String> isAllowed = (_, _) -> true;
@@ -74,12 +77,7 @@ final class FakeDynamoCluster {
             nodes.add(
                     new DynamoDb(
                             Stream.generate(() ->
-                                            new Loop(
-                                                    cluster,
-                                                    environment,
-                                                    environment,
-                                                    offloading,
-                                                    2))
+                                            new Loop(cluster, environment, environment, offloading))
                                     .limit(2)
                                     .toList(),
                             node == 2));
@@ -128,8 +126,8 @@ final class FakeDynamoCluster {
         }
 
         @Override
-        public long maxRequestMemoryBytes() {
-            return 64 << 20;
+        public Quota itemMemory() {
+            return cluster.itemMemory;
         }
     }
 

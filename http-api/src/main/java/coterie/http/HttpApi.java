@@ -21,6 +21,7 @@ import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
 import coterie.ring.ClusterId;
+import coterie.storage.memory.NodeMemory;
 import coterie.telemetry.Meters;
 import coterie.telemetry.Spans;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -80,6 +81,7 @@ public final class HttpApi {
             PrometheusMeterRegistry registry,
             int maxValueBytes,
             ClientLimits limits,
+            NodeMemory memory,
             AccessPolicy access,
             @Nullable Spans spans) {
 
@@ -95,6 +97,7 @@ public final class HttpApi {
                         vertx,
                         dependencies.cluster(),
                         dependencies.limits(),
+                        dependencies.memory(),
                         dependencies.maxValueBytes(),
                         dependencies.access(),
                         HEADERS,

@@ -25,6 +25,7 @@ import coterie.ring.await.Await;
 import coterie.security.Secrets;
 import coterie.storage.CompactionStatus;
 import coterie.storage.StorageStatistics;
+import coterie.storage.memory.NodeMemory;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.ByteBuf;
@@ -148,6 +149,7 @@ public final class ApiServer implements AutoCloseable {
                         registry,
                         MAX_VALUE_BYTES,
                         limits,
+                        new NodeMemory(limits.bytes()),
                         access,
                         null);
         this.edge = HttpApi.create(vertx, dependencies);

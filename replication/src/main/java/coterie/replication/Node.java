@@ -30,7 +30,6 @@ import coterie.replication.shard.NodePort;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.PauseDetector;
 import coterie.replication.shard.PeerListener;
-import coterie.replication.shard.RecordMemoryUsage;
 import coterie.replication.shard.Rings;
 import coterie.replication.shard.RollbackWitnesses;
 import coterie.replication.shard.ShardContext;
@@ -43,6 +42,7 @@ import coterie.ring.Partitioner;
 import coterie.ring.Topology;
 import coterie.storage.Mailbox;
 import coterie.storage.ShardMap;
+import coterie.storage.memory.NodeMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +69,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final NodeId self;
     private final Partitioner partitioner;
     private final NodeSettings settings;
-    private final List<RecordMemoryUsage> recordMemory;
+    private final NodeMemory memory;
     private final ShardMap shardMap;
     private final Shards shards;
     private volatile List<PauseDetector> clientLoopPauses = List.of();
@@ -133,9 +133,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         this.adoptedEpoch = metadata.membership().epoch();
         this.partitioner = metadata.membership().ring().partitioner();
         this.settings = settings;
-        this.recordMemory =
-                RecordMemoryUsage.ofShards(
-                        shardDependencies.size(), settings.maxRecordMemoryBytes());
+        this.memory = new NodeMemory(settings.maxRecordMemoryBytes());
         this.shardMap = new ShardMap(shardDependencies.size());
         this.clock = new ClusterClock(shardDependencies.getFirst().environment());
         List<Shard> shardList = new ArrayList<>(shardDependencies.size());
@@ -455,8 +453,13 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     @Override
-    public RecordMemoryUsage recordMemory(int shard) {
-        return recordMemory.get(shard);
+    public NodeMemory memory() {
+        return memory;
+    }
+
+    @Override
+    public int shardCount() {
+        return shardMap.shards();
     }
 
     @Override

@@ -229,7 +229,7 @@ public record Settings(
     }
 
     private static ClientLimits clients(SettingValues values, int valueBytes) {
-        long defaultByteLimit = Math.max(4L * valueBytes, Runtime.getRuntime().maxMemory() / 4);
+        long defaultByteLimit = Math.max(4L * valueBytes, Runtime.getRuntime().maxMemory() / 6);
         return new ClientLimits(
                 values.number(Setting.LIMITS_CONNECTIONS),
                 values.number(Setting.LIMITS_REQUESTS),

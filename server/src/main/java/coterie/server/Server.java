@@ -251,6 +251,7 @@ public final class Server {
                 registry,
                 settings.limits().valueBytes(),
                 settings.clients(),
+                node.memory(),
                 settings.security().access(),
                 spans);
     }
@@ -334,7 +335,8 @@ public final class Server {
                 transport.start(
                         interceptor.wrapIncoming(identity.id(), removalWatcher),
                         stores::incarnations,
-                        () -> node.topology().epoch()),
+                        () -> node.topology().epoch(),
+                        node.memory().messages()),
                 "cannot listen for peers at " + identity.peer());
         node.start();
         transport.loops().stream()

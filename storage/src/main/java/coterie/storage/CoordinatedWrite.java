@@ -257,7 +257,7 @@ public record CoordinatedWrite(
 
     @Override
     public long sizeBytes() {
-        return value.sizeBytes();
+        return value.heapBytes();
     }
 
     @Override

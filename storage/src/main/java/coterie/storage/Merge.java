@@ -107,7 +107,7 @@ public record Merge(ReplicatedRecord record, boolean coversAllPrimaries) impleme
 
         @Override
         public long sizeBytes() {
-            return touched.siblings().sizeBytes();
+            return touched.siblings().heapBytes();
         }
 
         @Override

@@ -40,7 +40,7 @@ public record StoreHint(ReplicatedRecord record, boolean isQuorumHint) implement
 
     @Override
     public long sizeBytes() {
-        return record.siblings().sizeBytes();
+        return record.siblings().heapBytes();
     }
 
     @Override

@@ -14,6 +14,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ReplicatedRecord;
+import coterie.storage.memory.Quota;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -112,13 +113,19 @@ public class FrameRoundTripBenchmark {
         PeerTransport sender = createTransport(eventLoops, SENDER);
         PeerTransport responder = createTransport(eventLoops, RESPONDER);
         senderLoop = sender.shards().getFirst();
-        await(sender.start(new SenderListener(), () -> List.of(1L), () -> Epoch.FIRST));
+        await(
+                sender.start(
+                        new SenderListener(),
+                        () -> List.of(1L),
+                        () -> Epoch.FIRST,
+                        new Quota("message bytes", Long.MAX_VALUE)));
         ShardLoop responderLoop = responder.shards().getFirst();
         await(
                 responder.start(
                         new ResponderListener(responderLoop),
                         () -> List.of(2L),
-                        () -> Epoch.FIRST));
+                        () -> Epoch.FIRST,
+                        new Quota("message bytes", Long.MAX_VALUE)));
         if (!connected.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new IllegalStateException("the two transports did not connect in time");
         }

@@ -175,7 +175,7 @@ public final class NodeUnderTest implements AutoCloseable {
         return process.info().totalCpuDuration().orElseThrow();
     }
 
-    long pid() {
+    public long pid() {
         return process.pid();
     }
 

@@ -8,22 +8,20 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sequence of tasks, with its clock and the memory that its requests have reserved. Tasks run one
- * at a time and in order: on an event loop, or on a worker thread during {@link Offloading}.
+ * A sequence of tasks, with its clock. Tasks run one at a time and in order: on an event loop, or
+ * on a worker thread during {@link Offloading}.
  */
 public final class Loop {
     static final long MILLI = 1_000_000;
     static final long SECOND = 1_000 * MILLI;
 
     final NodeServices node;
-    final long maxReservedBytes;
-    final AtomicLong reservedBytes;
+
     private final Environment environment;
     private final Mailbox mailbox;
     private final Offloading offloading;
@@ -35,39 +33,17 @@ public final class Loop {
     private @Nullable RandomGenerator workerRandom;
 
     public Loop(
-            NodeServices node,
-            Environment environment,
-            Mailbox mailbox,
-            Offloading offloading,
-            int loopCount) {
-        this(
-                node,
-                environment,
-                mailbox,
-                offloading,
-                node.maxRequestMemoryBytes() / loopCount,
-                new AtomicLong());
-    }
-
-    private Loop(
-            NodeServices node,
-            Environment environment,
-            Mailbox mailbox,
-            Offloading offloading,
-            long maxReservedBytes,
-            AtomicLong reservedBytes) {
+            NodeServices node, Environment environment, Mailbox mailbox, Offloading offloading) {
         this.node = node;
         this.environment = environment;
         this.mailbox = mailbox;
         this.offloading = offloading;
         this.worker = offloading.newWorker();
-        this.maxReservedBytes = maxReservedBytes;
-        this.reservedBytes = reservedBytes;
     }
 
-    /** Another loop with its own worker, which shares this loop's thread and memory limit. */
+    /** Another loop with its own worker, which shares this loop's thread. */
     Loop newSpare() {
-        return new Loop(node, environment, mailbox, offloading, maxReservedBytes, reservedBytes);
+        return new Loop(node, environment, mailbox, offloading);
     }
 
     /** Runs the task on this loop. Any thread may call it. */

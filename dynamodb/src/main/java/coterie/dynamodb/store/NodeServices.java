@@ -5,6 +5,7 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.ring.Key;
 import coterie.ring.Partitioner;
+import coterie.storage.memory.Quota;
 
 /** The node services that the DynamoDB API uses. Thread-safe, except for the background budget. */
 public interface NodeServices {
@@ -29,6 +30,6 @@ public interface NodeServices {
     /** The rate limit for background work. It may be used only on the first event loop. */
     BackgroundBudget backgroundBudget();
 
-    /** How much memory the node's requests may hold together. */
-    long maxRequestMemoryBytes();
+    /** Counts the memory that the node's requests hold. */
+    Quota itemMemory();
 }

@@ -81,25 +81,17 @@ public final class Scope {
         return loop.delay(RETRY_BACKOFF.jitteredDelayNanos(failures, loop.random()));
     }
 
-    /**
-     * Whether the other requests on this loop are below the memory limit. This request's own memory
-     * is excluded, so a single request can always finish.
-     */
-    private boolean hasMemory() {
-        return loop.reservedBytes.get() - reservedBytes < loop.maxReservedBytes;
-    }
-
     /** Reserves memory until {@link #releaseMemory}, or throttles the request. */
     public void reserveMemory(long bytes) {
-        if (!hasMemory()) {
+        if (loop.node.itemMemory().reserve(bytes, reservedBytes) != null) {
             throw error(Failure.Overloaded.OVERLOADED);
         }
-        addReservedBytes(bytes);
+        reservedBytes += bytes;
     }
 
     void addReservedBytes(long bytes) {
         reservedBytes += bytes;
-        loop.reservedBytes.addAndGet(bytes);
+        loop.node.itemMemory().forceAcquire(bytes);
     }
 
     long reservedBytes() {

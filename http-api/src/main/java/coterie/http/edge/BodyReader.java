@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import coterie.storage.memory.HeapCost;
 import coterie.text.Quantities;
 import coterie.vertx.VertxInternals;
 import io.netty.buffer.ByteBuf;
@@ -34,15 +35,20 @@ public final class BodyReader {
      */
     static final int MIN_PROGRESS_BYTES = 4_096;
 
+    /** A large document, the text that the parser extracts from it, and the decoded values. */
+    private static final int PARSED_COPIES = 3;
+
     private static final byte[] EMPTY = {};
 
     private final HttpExchange exchange;
     private final int limitBytes;
+    private final boolean isParsed;
     private final BiConsumer<byte[], BodyReader> onBody;
 
     private byte[] bytes = EMPTY;
     private int length;
-    private int reservedBytes;
+    private int capacityBytes;
+    private long reservedBytes;
     private long declaredBytes;
     private boolean isDone;
     private @Nullable Future<?> progressTimer;
@@ -52,7 +58,11 @@ public final class BodyReader {
      *     {@link #release}
      */
     private BodyReader(
-            HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
+            HttpExchange exchange,
+            int limitBytes,
+            boolean isParsed,
+            BiConsumer<byte[], BodyReader> onBody) {
+        this.isParsed = isParsed;
         this.exchange = exchange;
         this.limitBytes = limitBytes;
         this.onBody = onBody;
@@ -80,10 +90,15 @@ public final class BodyReader {
      */
     public static void readAndRetain(
             HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
-        // A body that exceeds the entire quota is rejected as too large,
-        // because a retry could never succeed.
+        // A body that exceeds the entire quota could exhaust the heap by itself.
         long quotaBytes = exchange.sender().quotas().bytesIn().limit();
-        new BodyReader(exchange, (int) Math.min(limitBytes, quotaBytes), onBody).start();
+        new BodyReader(exchange, (int) Math.min(limitBytes, quotaBytes), true, onBody).start();
+    }
+
+    /** Like {@link #readAndRetain}, for a body that is stored as it is. */
+    public static void readValue(
+            HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
+        new BodyReader(exchange, limitBytes, false, onBody).start();
     }
 
     public static Problem tooLarge(String subject, int limitBytes) {
@@ -160,8 +175,8 @@ public final class BodyReader {
         }
         // Capping the buffer at the declared length avoids a final copy.
         int maxBytes = total <= declaredBytes ? (int) declaredBytes : limitBytes;
-        if (total > reservedBytes
-                && !reserve(Math.max(total, Math.min(maxBytes, 2 * reservedBytes)))) {
+        if (total > capacityBytes
+                && !reserve(Math.max(total, Math.min(maxBytes, 2 * capacityBytes)))) {
             return;
         }
         // Vert.x has already copied the chunk, into an array that it does not use again.
@@ -172,7 +187,7 @@ public final class BodyReader {
                 && source.array().length == total) {
             bytes = source.array();
         } else {
-            bytes = total > bytes.length ? Arrays.copyOf(bytes, reservedBytes) : bytes;
+            bytes = total > bytes.length ? Arrays.copyOf(bytes, capacityBytes) : bytes;
             chunk.getBytes(bytes, length);
         }
         length = total;
@@ -187,13 +202,18 @@ public final class BodyReader {
     }
 
     private @Nullable Problem tryReserve(int capacity) {
+        long costBytes =
+                HeapCost.ofArray(capacity)
+                        * (isParsed && capacity >= Offload.MIN_BYTES ? PARSED_COPIES : 1);
         Problem rejection =
-                exchange.sender()
-                        .quotas()
-                        .bytesIn()
-                        .acquireOrGetRejection(capacity - reservedBytes);
+                ClientQuotas.rejection(
+                        exchange.sender()
+                                .quotas()
+                                .bytesIn()
+                                .reserve(costBytes - reservedBytes, reservedBytes));
         if (rejection == null) {
-            reservedBytes = capacity;
+            capacityBytes = capacity;
+            reservedBytes = costBytes;
         }
         return rejection;
     }
@@ -230,11 +250,11 @@ public final class BodyReader {
                 if (total == limitBytes) {
                     throw new RequestRejectedException(tooLarge("the inflated body", limitBytes));
                 }
-                Problem rejection = tryReserve(Math.min(limitBytes, 2 * reservedBytes));
+                Problem rejection = tryReserve(Math.min(limitBytes, 2 * capacityBytes));
                 if (rejection != null) {
                     throw new RequestRejectedException(rejection);
                 }
-                bytes = Arrays.copyOf(bytes, reservedBytes);
+                bytes = Arrays.copyOf(bytes, capacityBytes);
                 bytes[total++] = (byte) next;
                 total += in.readNBytes(bytes, total, bytes.length - total);
             }
@@ -264,6 +284,7 @@ public final class BodyReader {
     public void release() {
         exchange.sender().quotas().bytesIn().release(reservedBytes);
         reservedBytes = 0;
+        capacityBytes = 0;
         bytes = EMPTY;
     }
 

@@ -2,6 +2,8 @@ package coterie.http.edge;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import coterie.storage.memory.NodeMemory;
+import coterie.storage.memory.Quota;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
@@ -9,6 +11,7 @@ import io.vertx.core.MultiMap;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the connections, requests and bytes that clients use, in total and by address.
@@ -56,7 +59,7 @@ final class ClientQuotas {
      * @param maxValueBytes a request body of this size always fits the quota, however low the
      *     limits are
      */
-    ClientQuotas(ClientLimits limits, int maxValueBytes, Meters meters) {
+    ClientQuotas(ClientLimits limits, NodeMemory memory, int maxValueBytes, Meters meters) {
         this.limits = limits;
         this.maxValueBytes = maxValueBytes;
         this.nodeQuotas =
@@ -65,8 +68,8 @@ final class ClientQuotas {
                         new Quota("requests", limits.requests()),
                         new Quota("watchers", limits.watchers()),
                         new Quota("request header bytes", limits.bytes()),
-                        new Quota("request body bytes", Math.max(maxValueBytes, limits.bytes())),
-                        new Quota("response bytes", limits.bytes()));
+                        memory.bodies(),
+                        memory.responses());
         meters.gauge(
                 "coterie.http.connections", "Client connections", nodeQuotas.connections()::used);
         meters.gauge(
@@ -86,6 +89,22 @@ final class ClientQuotas {
                         "Connections closed for being too many or too slow");
     }
 
+    /** The problem for an exhausted quota, or null if there is none. */
+    static @Nullable Problem rejection(@Nullable Quota exhausted) {
+        if (exhausted == null) {
+            return null;
+        }
+        String owner = exhausted.isShare() ? "this client's address" : "the node";
+        return Problem.of(
+                        ProblemCode.OVERLOADED,
+                        owner
+                                + " has reached its limit of "
+                                + exhausted.resource()
+                                + "; try again later")
+                .with("limit", exhausted.limit())
+                .withHeader("Retry-After", "1");
+    }
+
     /** Registers the connection on first use. It counts against the quotas until it is closed. */
     ClientConnection connectionOf(Channel channel) {
         ClientConnection existing = ClientConnection.attachedTo(channel);
@@ -103,7 +122,7 @@ final class ClientQuotas {
         QuotaSet quotas = isProxy ? nodeQuotas : direct.quotas();
         Function<MultiMap, Sender> senders =
                 headers -> isProxy ? forwardedSender(headers, direct) : direct;
-        Problem rejection = quotas.connections().acquireOrGetRejection(1);
+        Problem rejection = rejection(quotas.connections().acquire(1));
         ClientConnection client =
                 new ClientConnection(
                         channel, senders, quotas.headerBytes(), limits.slowTimeout(), forcedCloses);
@@ -111,7 +130,7 @@ final class ClientQuotas {
         if (rejection != null) {
             client.rejectAndClose(rejection);
         }
-        if (rejection == null || excessConnections.acquireOrGetRejection(1) == null) {
+        if (rejection == null || excessConnections.acquire(1) == null) {
             Quota acquiredQuota = rejection == null ? quotas.connections() : excessConnections;
             var _ = channel.closeFuture().addListener(_ -> acquiredQuota.release(1));
         } else {
@@ -134,11 +153,11 @@ final class ClientQuotas {
     private QuotaSet newClientQuotas() {
         int percent = limits.clientPercent();
         return new QuotaSet(
-                nodeQuotas.connections().newChild(percent, 1),
-                nodeQuotas.requests().newChild(percent, 1),
-                nodeQuotas.watchers().newChild(percent, 1),
-                nodeQuotas.headerBytes().newChild(percent, 1),
-                nodeQuotas.bytesIn().newChild(percent, maxValueBytes),
-                nodeQuotas.bytesOut().newChild(percent, 1));
+                nodeQuotas.connections().newShare(percent, 1),
+                nodeQuotas.requests().newShare(percent, 1),
+                nodeQuotas.watchers().newShare(percent, 1),
+                nodeQuotas.headerBytes().newShare(percent, 1),
+                nodeQuotas.bytesIn().newShare(percent, maxValueBytes),
+                nodeQuotas.bytesOut().newShare(percent, 1));
     }
 }

@@ -2,6 +2,7 @@ package coterie.http.edge;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import coterie.storage.memory.Quota;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -217,7 +218,7 @@ final class HeaderMemoryLimiter extends ChannelInboundHandlerAdapter {
      * all large headers. Acquiring 0 bytes only checks whether the quota is exceeded.
      */
     private boolean isOverLimit() {
-        return quota.used() > countedBytes && quota.acquireOrGetRejection(0) != null;
+        return quota.used() > countedBytes && quota.acquire(0) != null;
     }
 
     private static boolean hasManyLines(ByteBuf bytes) {

@@ -1,6 +1,7 @@
 package coterie.http.edge;
 
 import coterie.replication.membership.ClusterView;
+import coterie.storage.memory.NodeMemory;
 import coterie.telemetry.Meters;
 import coterie.telemetry.Spans;
 import coterie.vertx.VertxInternals;
@@ -75,6 +76,7 @@ public final class HttpEdge {
             Vertx vertx,
             ClusterView cluster,
             ClientLimits limits,
+            NodeMemory memory,
             int maxValueBytes,
             AccessPolicy access,
             List<CharSequence> headers,
@@ -85,7 +87,7 @@ public final class HttpEdge {
         this.meter = new RequestMeter(meters);
         this.admission = new AdmissionControl(cluster, meter);
         this.sinks = new RequestTelemetry.Sinks(meter, new UsageMeter(cluster), cluster, spans);
-        this.clientQuotas = new ClientQuotas(limits, maxValueBytes, meters);
+        this.clientQuotas = new ClientQuotas(limits, memory, maxValueBytes, meters);
         RequestFilter filter =
                 new RequestFilter(
                         new BrowserGuard(access.localHostsOnly()),

@@ -1,6 +1,8 @@
 package coterie.http.edge;
 
 import coterie.replication.membership.metadata.Credential;
+import coterie.storage.memory.HeapCost;
+import coterie.storage.memory.Quota;
 import coterie.vertx.VertxInternals;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -139,7 +141,7 @@ public final class HttpExchange implements Completable<Void> {
      * @throws RequestRejectedException if too many requests are in flight
      */
     void acquireRequestSlot() {
-        Problem rejection = sender.quotas().requests().acquireOrGetRejection(1);
+        Problem rejection = ClientQuotas.rejection(sender.quotas().requests().acquire(1));
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
@@ -183,7 +185,7 @@ public final class HttpExchange implements Completable<Void> {
      * 0 bytes only checks the quota.
      */
     public void requireResponseCapacity() {
-        Problem rejection = sender.quotas().bytesOut().acquireOrGetRejection(0);
+        Problem rejection = ClientQuotas.rejection(sender.quotas().bytesOut().acquire(0));
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
@@ -196,7 +198,7 @@ public final class HttpExchange implements Completable<Void> {
      * @throws RequestRejectedException if there are too many watchers
      */
     public void moveToWatcherQuota(Runnable cleanUp) {
-        Problem rejection = sender.quotas().watchers().acquireOrGetRejection(1);
+        Problem rejection = ClientQuotas.rejection(sender.quotas().watchers().acquire(1));
         if (rejection != null) {
             throw new RequestRejectedException(rejection);
         }
@@ -243,22 +245,21 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     /**
-     * Like {@link #runOnEventLoop(Runnable)}, for a task that sends a response of this size. Many
-     * tasks may be queued, so large responses count against the response quota while they wait, and
-     * are rejected if it is exceeded.
+     * Like {@link #runOnEventLoop(Runnable)}, for a task whose response needs this much of the
+     * heap. Many tasks may be queued, so large responses count against the response quota while
+     * they wait, and are rejected if it is exceeded.
      */
     public void runOnEventLoop(long bytes, Runnable task) {
-        if (bytes < CHUNK_BYTES) {
+        if (bytes < Offload.MIN_BYTES) {
             runOnEventLoop(task);
             return;
         }
         Quota responseQuota = sender.quotas().bytesOut();
-        Problem rejection = responseQuota.acquireOrGetRejection(0);
+        Problem rejection = ClientQuotas.rejection(responseQuota.reserve(bytes, 0));
         if (rejection != null) {
             runOnEventLoop(() -> sendProblem(rejection));
             return;
         }
-        responseQuota.forceAcquire(bytes);
         runOnEventLoop(() -> {
             responseQuota.release(bytes);
             task.run();
@@ -347,7 +348,7 @@ public final class HttpExchange implements Completable<Void> {
         Problem denial = recheckAccess();
         return denial != null || bytes <= SMALL_RESPONSE_BYTES
                 ? denial
-                : sender.quotas().bytesOut().acquireOrGetRejection(0);
+                : ClientQuotas.rejection(sender.quotas().bytesOut().acquire(0));
     }
 
     private void respond(int status, CharSequence contentType, byte[] body) {
@@ -386,8 +387,8 @@ public final class HttpExchange implements Completable<Void> {
     private void trackUnsent(Future<Void> sent, long bytes) {
         if (!sent.isComplete()) {
             meter.recordResponseQueued();
-            unsentBytes = bytes;
-            sender.quotas().bytesOut().forceAcquire(bytes);
+            unsentBytes = HeapCost.ofArray(bytes);
+            sender.quotas().bytesOut().forceAcquire(unsentBytes);
             sent.onComplete(this);
             if (framing.isMultiplexed()) {
                 client.startSendTimeout(sent, 1 + bytes / CHUNK_BYTES);

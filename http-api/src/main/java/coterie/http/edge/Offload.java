@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import coterie.storage.memory.Quota;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -12,6 +13,12 @@ import java.util.function.Supplier;
 public final class Offload {
     /** The smallest work that moves to a worker. */
     public static final int MIN_BYTES = 64 << 10;
+
+    /**
+     * Base64 adds a third, and the finished document is copied once. The {@link WorkQueue} bounds
+     * that memory for smaller documents, so only the largest reserve it.
+     */
+    private static final int RENDERED_COPIES = 3;
 
     private Offload() {}
 
@@ -57,8 +64,10 @@ public final class Offload {
      */
     public static <T> void render(
             HttpExchange exchange, long bytes, long heldBytes, Supplier<T> work, Consumer<T> send) {
+        long reservedBytes =
+                heldBytes + (bytes < WorkQueue.MAX_RUNNING_BYTES ? 0 : RENDERED_COPIES * bytes);
         exchange.runOnEventLoop(
-                heldBytes,
+                reservedBytes,
                 () -> {
                     if (exchange.isDone()) {
                         exchange.abandon();
@@ -70,7 +79,7 @@ public final class Offload {
                     run(
                             exchange,
                             bytes,
-                            heldBytes,
+                            reservedBytes,
                             work,
                             result -> {
                                 if (exchange.isDone()) {

@@ -83,7 +83,7 @@ public final class RequestFilter {
             response.drainHandler(null).closeHandler(null);
             exchange.resume(() -> receive(exchange, endpoint));
         });
-        if (exchange.sender().quotas().bytesOut().acquireOrGetRejection(0) != null) {
+        if (exchange.sender().quotas().bytesOut().acquire(0) != null) {
             exchange.client().forceClose();
         }
     }

@@ -1,5 +1,7 @@
 package coterie.http.edge;
 
+import coterie.storage.memory.HeapCost;
+import coterie.storage.memory.Quota;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
@@ -61,13 +63,13 @@ public final class StreamedResponse {
         }
         Quota quota = exchange.sender().quotas().bytesOut();
         unsentBytes += bytes;
-        quota.forceAcquire(bytes);
+        quota.forceAcquire(HeapCost.ofArray(bytes));
         exchange.meter().recordResponseQueued();
         exchange.client().startSendTimeout(sent, 1 + unsentBytes / HttpExchange.CHUNK_BYTES);
         sent.onComplete(_ ->
                 exchange.runOnEventLoop(() -> {
                     unsentBytes -= bytes;
-                    quota.release(bytes);
+                    quota.release(HeapCost.ofArray(bytes));
                     exchange.meter().recordResponseSent();
                     onSent.run();
                 }));

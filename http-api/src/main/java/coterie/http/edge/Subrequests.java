@@ -2,6 +2,7 @@ package coterie.http.edge;
 
 import coterie.console.UsageReport.Kind;
 import coterie.ring.Key;
+import coterie.storage.memory.Quota;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -154,7 +155,7 @@ public final class Subrequests<R extends Subrequests.Result> {
         // instead of failing.
         while (canDeliverResults()
                 && !startable.isEmpty()
-                && (runningCount == 0 || requestQuota.acquireOrGetRejection(1) == null)) {
+                && (runningCount == 0 || requestQuota.acquire(1) == null)) {
             start(startable.remove());
         }
     }
@@ -211,14 +212,16 @@ public final class Subrequests<R extends Subrequests.Result> {
 
     /**
      * Called on any thread. The result's values count against the response quota until they are
-     * delivered. A large result is rejected if that quota is already exceeded, which acquiring 0
-     * bytes checks.
+     * delivered. A large result is rejected if that quota has no room for it.
      */
     private void complete(Slot slot, R result) {
         boolean isLarge = result.bytes() > HttpExchange.SMALL_RESPONSE_BYTES;
-        Problem rejection = isLarge ? responseQuota.acquireOrGetRejection(0) : null;
+        Problem rejection =
+                isLarge ? ClientQuotas.rejection(responseQuota.reserve(result.bytes(), 0)) : null;
         R finalResult = rejection == null ? result : slot.request.failureResult(rejection);
-        responseQuota.forceAcquire(finalResult.bytes());
+        if (!isLarge) {
+            responseQuota.forceAcquire(result.bytes());
+        }
         exchange.runOnEventLoop(() -> onCompleted(slot, finalResult));
     }
 

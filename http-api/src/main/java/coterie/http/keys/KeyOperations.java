@@ -66,7 +66,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                     .sum();
                     case KeyWrite.Restore restore ->
                             restore.values().stream().mapToLong(Value::sizeBytes).sum();
-                    case KeyWrite.Touch _, KeyWrite.StoreTouched _ -> 0;
+                    case KeyWrite.Touch _, KeyWrite.StoreTouched _, KeyWrite.StoreTouchedDelta _ ->
+                            0;
                 };
         return options.applyTo(Use.of(Space.ORDINARY, key, Kind.WRITE, bytes), cluster);
     }

@@ -121,7 +121,7 @@ public final class KeyRoutes {
 
     private void respondOnLoop(
             HttpExchange exchange, Key key, RequestHeaders options, ReadOutcome outcome) {
-        long bytes = outcome instanceof ReadOutcome.Read read ? read.siblings().sizeBytes() : 0;
+        long bytes = outcome instanceof ReadOutcome.Read read ? read.siblings().heapBytes() : 0;
         exchange.runOnEventLoop(bytes, () -> respond(exchange, key, options, outcome));
     }
 

@@ -39,6 +39,8 @@ public final class ObjectDocument {
 
     private static final int ENTRY_OVERHEAD_BYTES = 256;
 
+    private static final int MIN_CHECKED_TEXT_BYTES = 4 << 10;
+
     private ObjectDocument() {}
 
     /** Estimates the memory of a key's state, and thereby the work of serializing it. */
@@ -47,7 +49,7 @@ public final class ObjectDocument {
         return ENTRY_OVERHEAD_BYTES
                 + key.bytes().length
                 + (read == null ? 0 : read.siblings().heapBytes())
-                + (found == null ? 0 : found.content().sizeBytes());
+                + (found == null ? 0 : found.content().heapBytes());
     }
 
     /**
@@ -257,15 +259,14 @@ public final class ObjectDocument {
             }
         }
         Charset charset = type.charset();
-        if (type.isText() && StandardCharsets.UTF_8.equals(charset) && isAscii(bytes)) {
+        boolean isText = type.isText() && !isFullOfControlCharacters(bytes, charset);
+        if (isText && StandardCharsets.UTF_8.equals(charset) && isAscii(bytes)) {
             json.writeFieldName("text");
             json.writeUTF8String(bytes, 0, content.sizeBytes());
             return;
         }
         String text =
-                type.isText() && charset != null && charset.canEncode()
-                        ? decode(bytes, charset)
-                        : null;
+                isText && charset != null && charset.canEncode() ? decode(bytes, charset) : null;
         if (text != null && Arrays.equals(text.getBytes(charset), bytes)) {
             json.writeStringField("text", text);
         } else {
@@ -274,6 +275,21 @@ public final class ObjectDocument {
             json.writeFieldName("base64");
             json.writeRawUTF8String(encoded, 0, encoded.length);
         }
+    }
+
+    /** JSON needs six bytes for each, so a large document of such values would exhaust the heap. */
+    private static boolean isFullOfControlCharacters(byte[] bytes, @Nullable Charset charset) {
+        if (bytes.length < MIN_CHECKED_TEXT_BYTES || charset == null) {
+            return false;
+        }
+        int controls = 0;
+        for (byte next : bytes) {
+            controls +=
+                    next >= 0 && next < ' ' && next != '\n' && next != '\r' && next != '\t' ? 1 : 0;
+        }
+        // In UTF-16, every second byte of ordinary text is 0.
+        int ordinary = charset.name().startsWith("UTF-16") ? bytes.length / 2 : 0;
+        return controls > ordinary + bytes.length / 8;
     }
 
     private static boolean isAscii(byte[] bytes) {

@@ -244,7 +244,11 @@ public final class StrongKeyRoutes {
         Consumer<StrongOutcome> onOutcome =
                 outcome -> {
                     BodyReader.releaseIfAny(body);
-                    exchange.runOnEventLoop(() -> respond(exchange, request, outcome));
+                    long bytes =
+                            outcome instanceof StrongOutcome.Found found
+                                    ? found.content().heapBytes()
+                                    : 0;
+                    exchange.runOnEventLoop(bytes, () -> respond(exchange, request, outcome));
                 };
         admission.admit(
                 exchange,

@@ -200,8 +200,7 @@ public record TransactionRoutes(
                         requestedKeys.stream()
                                 .map(key -> Use.of(Space.STRONG, key, Kind.READ, 0))
                                 .toList());
-        Consumer<SnapshotOutcome> onOutcome =
-                outcome -> exchange.runOnEventLoop(() -> respond(exchange, requestedKeys, outcome));
+        Consumer<SnapshotOutcome> onOutcome = outcome -> respond(exchange, requestedKeys, outcome);
         admission.admit(
                 exchange,
                 timeoutNanos,
@@ -211,26 +210,27 @@ public record TransactionRoutes(
                 remainingNanos -> keys.snapshot(requestedKeys, remainingNanos, onOutcome));
     }
 
+    /** Called on any thread. */
     private static void respond(
             HttpExchange exchange, List<Key> requestedKeys, SnapshotOutcome outcome) {
-        if (exchange.isDone()) {
-            exchange.abandon();
-            return;
-        }
         switch (outcome) {
             case SnapshotOutcome.Taken snapshot ->
                     Offload.render(
                             exchange,
                             snapshot.values().values().stream()
-                                    .mapToLong(found -> found.content().sizeBytes())
+                                    .mapToLong(found -> found.content().heapBytes())
                                     .sum(),
                             () -> ObjectDocument.toJson(requestedKeys, snapshot.values()),
                             json -> exchange.end(200, Json.CONTENT_TYPE, json));
             case SnapshotOutcome.TooLarge _ ->
-                    exchange.sendProblem(
-                            MultiKeyBody.tooLarge(
-                                    "the values of these keys", SnapshotOutcome.MAX_BYTES));
-            case Failure failure -> exchange.sendProblem(FailureMapper.problem(failure, false));
+                    exchange.runOnEventLoop(() ->
+                            exchange.sendProblem(
+                                    MultiKeyBody.tooLarge(
+                                            "the values of these keys",
+                                            SnapshotOutcome.MAX_BYTES)));
+            case Failure failure ->
+                    exchange.runOnEventLoop(
+                            () -> exchange.sendProblem(FailureMapper.problem(failure, false)));
         }
     }
 }

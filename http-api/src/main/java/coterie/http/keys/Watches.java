@@ -182,7 +182,7 @@ public record Watches(
         private static long sizeBytes(Object result) {
             return switch (result) {
                 case ReadOutcome.Read read -> read.siblings().heapBytes();
-                case StrongOutcome.Found found -> found.content().sizeBytes();
+                case StrongOutcome.Found found -> found.content().heapBytes();
                 default -> 0;
             };
         }

@@ -4,6 +4,7 @@ import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.List;
@@ -27,6 +28,9 @@ public sealed interface KeyWrite {
 
     /** Stores the siblings that a touch has read and changed. Requires cluster version 0.5. */
     record StoreTouched(Siblings siblings) implements KeyWrite {}
+
+    /** A {@link StoreTouched} with only dots and expiries. Requires cluster version 0.10. */
+    record StoreTouchedDelta(SiblingsDelta delta) implements KeyWrite {}
 
     /**
      * Replaces the key's values with these, as a {@link coterie.storage.CoordinatedWrite.Restore}.

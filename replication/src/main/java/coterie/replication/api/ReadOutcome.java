@@ -80,9 +80,7 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
 
         /** Marks a write that relies on this read as partial, if this read is. */
         public WriteOutcome qualify(WriteOutcome outcome) {
-            return shortfall != null && outcome instanceof WriteOutcome.Written written
-                    ? written.asPartial(PartialRead.of(shortfall))
-                    : outcome;
+            return outcome.after(partialRead());
         }
 
         private @Nullable Long maxSiblingWriteMillis() {

@@ -53,4 +53,9 @@ public sealed interface WriteOutcome
      * A touch has changed nothing. It has read no value, a map, or siblings that it cannot renew.
      */
     record NotTouched(ReadOutcome.Read read) implements WriteOutcome {}
+
+    /** Marks a successful write as partial, if the read that it relies on was. */
+    default WriteOutcome after(@Nullable PartialRead read) {
+        return read != null && this instanceof Written written ? written.asPartial(read) : this;
+    }
 }

@@ -3,6 +3,7 @@ package coterie.replication.quorum;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
+import coterie.replication.api.PartialRead;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
@@ -16,6 +17,7 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import java.util.Objects;
 import java.util.function.Consumer;
 
@@ -153,7 +155,7 @@ final class ReadBeforeWrite {
         Content content = visible.siblings().onlyContent(expiresAtMillis);
         KeyWrite action =
                 touched != null
-                        ? new KeyWrite.StoreTouched(touched)
+                        ? toWrite(touched)
                         : content != null ? new KeyWrite.Store(content) : null;
         if (action == null) {
             listener.accept(new WriteOutcome.NotTouched(visible));
@@ -168,6 +170,16 @@ final class ReadBeforeWrite {
                         : outcome -> listener.accept(withClientsContext(outcome)));
     }
 
+    private KeyWrite toWrite(Siblings touched) {
+        SiblingsDelta delta =
+                shard.rings().metadata().supports(ClusterVersion.V0_10)
+                        ? SiblingsDelta.withTouches(touched, _ -> true)
+                        : null;
+        return delta == null
+                ? new KeyWrite.StoreTouched(touched)
+                : new KeyWrite.StoreTouchedDelta(delta);
+    }
+
     /** A write with the touch's context would replace siblings that the client has never read. */
     private WriteOutcome withClientsContext(WriteOutcome outcome) {
         return outcome instanceof WriteOutcome.Written written
@@ -180,10 +192,14 @@ final class ReadBeforeWrite {
                 : outcome;
     }
 
+    /**
+     * The write keeps no reference to the values that were read, which no longer count as in use.
+     */
     private void write(PutRequest write, ReadOutcome.Read read, Consumer<WriteOutcome> onOutcome) {
+        PartialRead partialRead = read.partialRead();
         coordinator.put(
                 write.withTimeout(Math.max(0, deadline - shard.environment().nanos())),
                 rules.forWrite(quorum),
-                outcome -> onOutcome.accept(read.qualify(outcome)));
+                outcome -> onOutcome.accept(outcome.after(partialRead)));
     }
 }

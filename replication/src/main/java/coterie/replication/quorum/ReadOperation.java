@@ -202,7 +202,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
             return;
         }
         boolean isFirstReply = stage == Stage.GATHERING && replies.isEmpty();
-        if (isFirstReply && !hasMemoryFor(reply.record().siblings().heapBytes())) {
+        if (isFirstReply && !tryReserveMemory(reply.record().siblings().heapBytes())) {
             shard().recordEvent(Event.REQUEST_SHED);
             endWithoutResult(); // do not wait for late replies
             respond(Failure.Overloaded.OVERLOADED);

@@ -30,6 +30,7 @@ import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Value;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -97,10 +98,46 @@ final class WriteAttempt {
             case KeyWrite.Store(Value value) -> put(value);
             case KeyWrite.UpdateMap(MapUpdate update) -> unlessLost(() -> updateMap(update));
             case KeyWrite.Restore restore -> restore(restore);
-            case KeyWrite.StoreTouched(Siblings siblings) ->
-                    newOperation().start(new Merge.Touch(toRecord(siblings)), siblings);
+            case KeyWrite.StoreTouched(Siblings siblings) -> touch(siblings);
+            case KeyWrite.StoreTouchedDelta(SiblingsDelta delta) -> touch(delta);
             case KeyWrite.Touch _ -> throw new IllegalArgumentException("a touch must read first");
         }
+    }
+
+    private void touch(Siblings touched) {
+        newOperation().start(new Merge.Touch(toRecord(touched)), touched);
+    }
+
+    /** Takes the values from this replica, or else reads them again. */
+    private void touch(SiblingsDelta delta) {
+        if (readSiblings != null) {
+            Siblings touched = delta.fillInOmittedValues(readSiblings);
+            if (touched == null) {
+                listener.onEnded(new Failure.NotReady("the touched values could not be read"));
+            } else {
+                touch(touched);
+            }
+            return;
+        }
+        shard.engine()
+                .read(
+                        request.key(),
+                        local -> {
+                            Siblings touched = delta.fillInOmittedValues(local.siblings());
+                            if (touched == null) {
+                                coordinator.read(
+                                        request.precedingRead(
+                                                request.context(), quorum, remainingNanos()),
+                                        rules().forPrecedingRead(quorum, request.options().r()),
+                                        ReadPurpose.RETURN,
+                                        onSuccess(read -> {
+                                            readSiblings = read.siblings();
+                                            start();
+                                        }));
+                            } else {
+                                touch(touched);
+                            }
+                        });
     }
 
     /** A fallback's latest value may be in its hint for a different primary. */

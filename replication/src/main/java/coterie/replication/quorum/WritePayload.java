@@ -7,9 +7,11 @@ import coterie.storage.Change;
 import coterie.storage.StoredRecord;
 import coterie.storage.version.EntryCounts;
 import coterie.storage.version.MapPatch;
+import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Value;
+import java.util.function.Predicate;
 
 /** The form in which a write goes to the other primaries. Fallbacks always get the whole record. */
 sealed interface WritePayload {
@@ -32,15 +34,19 @@ sealed interface WritePayload {
         if (store.patch() != null && metadata.supports(ClusterVersion.V0_4)) {
             return new Patch(store.record(), store.patch());
         }
-        SiblingsDelta delta =
-                metadata.supports(ClusterVersion.V0_3) && !(action instanceof KeyWrite.Restore)
-                        ? SiblingsDelta.of(
-                                store.record().siblings(),
-                                sibling ->
-                                        action instanceof KeyWrite.Store(Value value)
-                                                ? !sibling.value().equals(value)
-                                                : store.clientContext().covers(sibling.dot()))
-                        : null;
+        Siblings siblings = store.record().siblings();
+        Predicate<Sibling> isKnown =
+                sibling ->
+                        action instanceof KeyWrite.Store(Value value)
+                                ? !sibling.value().equals(value)
+                                : store.clientContext().covers(sibling.dot());
+        SiblingsDelta delta = null;
+        if (action instanceof KeyWrite.StoreTouchedDelta) {
+            delta = SiblingsDelta.withTouches(siblings, isKnown);
+        } else if (metadata.supports(ClusterVersion.V0_3)
+                && !(action instanceof KeyWrite.Restore)) {
+            delta = SiblingsDelta.of(siblings, isKnown);
+        }
         return delta == null ? new Whole(store.record()) : new Delta(store.record(), delta);
     }
 

@@ -6,6 +6,7 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
+import coterie.storage.memory.NodeMemory;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,9 @@ public interface NodePort {
 
     NodeId self();
 
-    RecordMemoryUsage recordMemory(int shard);
+    NodeMemory memory();
+
+    int shardCount();
 
     ClusterClock clock();
 

@@ -124,17 +124,13 @@ public abstract class Operation<T> {
      * reservation, so that some operation can always finish.
      */
     protected final boolean tryReserveMemory(long bytes) {
-        boolean isAllowed = reservedBytes > 0 || hasMemoryFor(bytes);
-        if (isAllowed) {
+        if (reservedBytes > 0 || ended || bytes < RecordMemoryUsage.MIN_COUNTED_BYTES) {
             reserveMemory(bytes);
+            return true;
         }
-        return isAllowed;
-    }
-
-    /** Whether the node's memory limit allows another record of this size. */
-    protected final boolean hasMemoryFor(long bytes) {
-        return bytes < RecordMemoryUsage.MIN_COUNTED_BYTES
-                || !shard.recordMemory().isLimitReached();
+        boolean isReserved = shard.recordMemory().quota().reserve(bytes, 0) == null;
+        reservedBytes = isReserved ? bytes : 0;
+        return isReserved;
     }
 
     protected final boolean hasMemoryToAwaitLateReplies() {

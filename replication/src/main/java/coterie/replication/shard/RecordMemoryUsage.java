@@ -1,16 +1,14 @@
 package coterie.replication.shard;
 
 import coterie.ring.Key;
-import java.util.ArrayList;
+import coterie.storage.memory.Quota;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
 /**
- * Counts the bytes of records that a node's operations hold in memory. A tiny request may hold
- * megabytes while it waits for a replica, so limiting the number of requests does not protect the
- * heap. Each shard counts its own bytes, and any thread may read the sum.
+ * One shard's access to the node's quota for records. A tiny request may hold megabytes while it
+ * waits for a replica, so limiting the number of requests does not protect the heap.
  */
 public final class RecordMemoryUsage {
 
@@ -18,36 +16,29 @@ public final class RecordMemoryUsage {
      * Smaller records are not counted. The request limit already bounds their total, and skipping
      * them avoids writes to a counter that other threads read.
      */
-    static final long MIN_COUNTED_BYTES = 8 << 10;
+    static final long MIN_COUNTED_BYTES = Quota.MIN_POOLED_BYTES;
 
-    private final List<RecordMemoryUsage> allShards;
-    private final long maxBytes;
+    private final Quota quota;
+    private final int shardCount;
     private final Map<Key, SharedMap> sharedMaps = new HashMap<>();
-    private volatile long shardBytes;
 
     private static final class SharedMap {
         int holders;
         long bytes;
     }
 
-    private RecordMemoryUsage(List<RecordMemoryUsage> allShards, long maxBytes) {
-        this.allShards = allShards;
-        this.maxBytes = maxBytes;
+    public RecordMemoryUsage(Quota quota, int shardCount) {
+        this.quota = quota;
+        this.shardCount = shardCount;
     }
 
-    /** Creates one counter per shard, with a shared limit. */
-    public static List<RecordMemoryUsage> ofShards(int shardCount, long maxBytes) {
-        List<RecordMemoryUsage> allShards = new ArrayList<>(shardCount);
-        while (allShards.size() < shardCount) {
-            allShards.add(new RecordMemoryUsage(allShards, maxBytes));
-        }
-        return List.copyOf(allShards);
+    public Quota quota() {
+        return quota;
     }
 
-    /** Must be called only on the owning shard. The delta may be negative. */
+    /** Counts bytes that are already in use. The delta may be negative. */
     public void add(long deltaBytes) {
-        long before = shardBytes;
-        shardBytes = before + deltaBytes;
+        quota.forceAcquire(deltaBytes);
     }
 
     /** Counts the largest version of a map once, until all holders have released it. */
@@ -70,20 +61,12 @@ public final class RecordMemoryUsage {
 
     /** The limit, divided among the shards. */
     long maxBytesPerShard() {
-        return maxBytes / allShards.size();
-    }
-
-    private long totalBytes() {
-        long sum = 0;
-        for (int i = 0; i < allShards.size(); i++) {
-            sum += allShards.get(i).shardBytes;
-        }
-        return sum;
+        return quota.limit() / shardCount;
     }
 
     /** Whether new requests must be shed. */
     public boolean isLimitReached() {
-        return totalBytes() >= maxBytes;
+        return quota.used() >= quota.limit();
     }
 
     /**
@@ -91,6 +74,6 @@ public final class RecordMemoryUsage {
      * half the limit, so that a slow replica does not cause requests to be shed.
      */
     boolean allowsAwaitingLateReplies() {
-        return totalBytes() <= maxBytes / 2;
+        return quota.used() <= quota.limit() / 2;
     }
 }

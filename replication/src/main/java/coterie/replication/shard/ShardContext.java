@@ -32,7 +32,7 @@ public final class ShardContext {
     /** The polling interval of {@link #awaitStrongReplicaCount} and {@link #awaitLease}. */
     private static final long METADATA_POLL_NANOS = 10_000_000L;
 
-    private static final long SHARD_MEMORY_FOR_FULL_CACHES_BYTES = 128L << 20;
+    private static final long SHARD_MEMORY_FOR_FULL_CACHES_BYTES = 85L << 20;
     private static final int MAX_CACHE_SIZE_DIVISOR = 32;
 
     private final NodePort node;
@@ -78,7 +78,7 @@ public final class ShardContext {
         this.clock =
                 new RetentionClock(
                         dependencies.environment()::nanos, dependencies.environment()::wallMillis);
-        this.recordMemory = node.recordMemory(shardIndex);
+        this.recordMemory = new RecordMemoryUsage(node.memory().records(), node.shardCount());
         this.positionReporter = new StoragePositionReporter(node, dependencies, placement);
         this.requestLimiter =
                 new RequestLimiter(dependencies, settings, budget, recordMemory, positionReporter);

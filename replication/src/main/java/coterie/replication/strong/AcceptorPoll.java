@@ -7,6 +7,7 @@ import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorReply;
 import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.register.Version;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RegisterReply;
@@ -61,6 +62,7 @@ final class AcceptorPoll extends Operation<Void>
     private final Map<NodeId, ReplicaState> replicaStates = new TreeMap<>();
     private final long startedAtNanos;
     private int pendingReplies;
+    private long replyBytes;
     private boolean isVote;
 
     AcceptorPoll(
@@ -126,7 +128,7 @@ final class AcceptorPoll extends Operation<Void>
             AcceptorRequest query = requests.apply(replica);
             if (query instanceof AcceptorRequest.Accept accept) {
                 isVote = true;
-                reserveMemory(accept.state().valueBytes());
+                reserveMemory(accept.state().heapBytes());
             }
             replicaStates.put(replica, ReplicaState.PENDING);
             tracer().recordRequest(Target.primary(replica), nameOf(query));
@@ -178,7 +180,7 @@ final class AcceptorPoll extends Operation<Void>
         if (!reply.epoch().equals(shard().epoch())) {
             onFailed(from, ReplicaState.FAILED);
         } else if (reply.result() instanceof AcceptorReply.CurrentState stateReply
-                && !tryReserveMemory(stateReply.state().valueBytes())) {
+                && !tryReserveReply(stateReply.state())) {
             // Memory is reserved only now, because background tasks cannot know a register's size
             // before they read it.
             onFailed(from, ReplicaState.OVERLOADED);
@@ -195,6 +197,13 @@ final class AcceptorPoll extends Operation<Void>
             listener.onReply(from, reply.result());
             finishIfLastReply();
         }
+    }
+
+    /** The listener keeps every reply, and each has its own copy of the value. */
+    private boolean tryReserveReply(RegisterState state) {
+        boolean isReserved = tryReserveMemory(replyBytes + state.heapBytes());
+        replyBytes += isReserved ? state.heapBytes() : 0;
+        return isReserved;
     }
 
     private static ReplicaState stateOf(AcceptorReply reply) {

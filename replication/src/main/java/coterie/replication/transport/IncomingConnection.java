@@ -2,13 +2,13 @@ package coterie.replication.transport;
 
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.shard.Environment.Timer;
-import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.MessageCodec;
 import coterie.replication.transport.message.PeerReply;
 import coterie.storage.binary.MalformedException;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.net.NetSocket;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An invalid frame closes this connection and affects nothing else.
  */
-final class IncomingConnection {
+final class IncomingConnection implements FrameReader.FrameHandler {
 
     private static final Logger LOG = LoggerFactory.getLogger(IncomingConnection.class);
 
@@ -119,6 +119,7 @@ final class IncomingConnection {
     private void markClosed() {
         cancelTimer();
         heartbeat.stop();
+        reader.release();
         switch (state) {
             case HANDLING_REQUEST, WRITING_RESPONSE -> requests.release();
             case ESTABLISHED -> {
@@ -141,7 +142,7 @@ final class IncomingConnection {
         heartbeat.onBytesReceived();
         transport.counters().bytesIn.add(chunk.length());
         try {
-            reader.read(chunk, this::onFrame);
+            reader.read(chunk, this);
         } catch (MalformedException malformed) {
             onMalformedFrame(malformed);
         }
@@ -166,7 +167,30 @@ final class IncomingConnection {
         }
     }
 
-    private boolean onFrame(byte[] bytes, int offset, int length) throws MalformedException {
+    /** The request fails as overloaded, on whichever node has sent it. */
+    @Override
+    public void onDiscarded(byte[] bytes, int offset, int length) throws MalformedException {
+        Peer peer = Objects.requireNonNull(remotePeer);
+        switch (MessageCodec.decodeHeader(bytes, offset)) {
+            case MessageCodec.UnknownRequest request ->
+                    sendRejection(peer, request, PeerReply.Reason.OVERLOADED);
+            case MessageCodec.UnknownReply reply ->
+                    peer.onMessage(
+                            new PeerReply.Refused(
+                                    reply.id(), reply.epoch(), PeerReply.Reason.OVERLOADED));
+            case MessageCodec.KnownMessage _ -> throw new AssertionError();
+        }
+    }
+
+    private void sendRejection(
+            Peer peer, MessageCodec.UnknownRequest request, PeerReply.Reason reason) {
+        if (!loop.send(peer.id(), new PeerReply.Refused(request.id(), request.epoch(), reason))) {
+            transport.peers().countDroppedSend();
+        }
+    }
+
+    @Override
+    public boolean onFrame(byte[] bytes, int offset, int length) throws MalformedException {
         Peer peer = remotePeer;
         if (state == State.AWAITING_HANDSHAKE) {
             onFirstFrame(bytes, offset, length);
@@ -220,6 +244,7 @@ final class IncomingConnection {
         transport.counters().incomingConnections.incrementAndGet();
         heartbeat.start();
         reader.setLimit(transport.limits().frameBytes());
+        reader.countAgainst(transport.memory());
         write(transport.handshake().welcome(accepted, loop.index()));
         peer.retryConnections();
     }
@@ -321,12 +346,7 @@ final class IncomingConnection {
             case MessageCodec.KnownMessage known -> sender.onMessage(known.message());
             case MessageCodec.UnknownRequest unknown -> {
                 transport.counters().unknownMessages.increment();
-                Message rejection =
-                        new PeerReply.Refused(
-                                unknown.id(), unknown.epoch(), PeerReply.Reason.UNSUPPORTED);
-                if (!loop.send(sender.id(), rejection)) {
-                    transport.peers().countDroppedSend();
-                }
+                sendRejection(sender, unknown, PeerReply.Reason.UNSUPPORTED);
             }
             case MessageCodec.UnknownReply _ -> transport.counters().unknownMessages.increment();
         }

@@ -1,12 +1,18 @@
 package coterie.replication.transport;
 
 import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
 import coterie.storage.binary.Output;
+import coterie.storage.memory.HeapCost;
+import coterie.storage.memory.Quota;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.ReferenceCountUtil;
 import io.vertx.core.net.NetSocket;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +30,6 @@ final class Outbox {
     /** The maximum number of bytes in unfinished socket writes. */
     static final int WINDOW_BYTES = 1 << 20;
 
-    /** A backlog buffer larger than this is released once it is empty. */
-    private static final int MAX_RETAINED_BYTES = 256 << 10;
-
     private static final int INITIAL_BUFFER_BYTES = 4 << 10;
 
     private static final byte[] HEARTBEAT = {Heartbeat.KIND};
@@ -35,6 +38,7 @@ final class Outbox {
     private final int localFrameLimitBytes;
     private final int limitBytes;
     private final TransportCounters counters;
+    private final Quota memory;
     private final LongSupplier delayNanos;
 
     /** The batches that a {@link SimulatedNetwork} holds back. They count as in flight. */
@@ -46,9 +50,10 @@ final class Outbox {
      */
     private @Nullable ByteBuf batch;
 
-    private byte[] backlog = new byte[INITIAL_BUFFER_BYTES];
-    private int start;
-    private int end;
+    /** Each buffer has an array of its own, which counts against the quota. */
+    private final Deque<ByteBuffer> backlog = new ArrayDeque<>(0);
+
+    private int backlogBytes;
     private int inFlightBytes;
     private int frameLimitBytes;
     private boolean flushQueued;
@@ -59,7 +64,9 @@ final class Outbox {
             ShardLoop loop,
             PeerSettings.Limits limits,
             TransportCounters counters,
+            Quota memory,
             LongSupplier delayNanos) {
+        this.memory = memory;
         this.delayNanos = delayNanos;
         this.loop = loop;
         this.localFrameLimitBytes = limits.frameBytes();
@@ -83,24 +90,33 @@ final class Outbox {
         delayed.forEach(ByteBuf::release);
         delayed.clear();
         batch = null;
-        start = 0;
-        end = 0;
+        backlog.forEach(part -> memory.release(HeapCost.ofArray(part.capacity())));
+        backlog.clear();
+        backlogBytes = 0;
         inFlightBytes = 0;
         frameLimitBytes = localFrameLimitBytes;
-        shrink();
     }
 
     /**
      * Queues the message. Returns false if the queue is full, or the message exceeds the peer's
-     * frame limit.
+     * frame limit. A large reply that would have to wait while memory is short becomes a rejection.
      */
     boolean add(Message message) {
         Output encoded = loop.encode(message);
         int length = encoded.size();
         boolean fits =
                 length <= frameLimitBytes
-                        && (long) inFlightBytes + (end - start) + FrameReader.HEADER_BYTES + length
+                        && (long) inFlightBytes + backlogBytes + FrameReader.HEADER_BYTES + length
                                 <= limitBytes;
+        boolean isLarge = length >= FrameReader.MIN_RESERVED_BYTES;
+        if (isLarge
+                && length <= frameLimitBytes
+                && message instanceof PeerReply
+                && !(fits && hasMemoryFor(length))) {
+            return add(
+                    new PeerReply.Refused(
+                            message.id(), message.epoch(), PeerReply.Reason.OVERLOADED));
+        }
         if (fits) {
             append(encoded.array(), length);
             hasSentSinceHeartbeat = true;
@@ -110,18 +126,30 @@ final class Outbox {
         return fits;
     }
 
-    /** Whether a frame of the largest size would not fit. */
+    private boolean hasMemoryFor(long bytes) {
+        boolean hasMemory = memory.reserve(bytes, 0) == null;
+        if (hasMemory) {
+            memory.release(bytes);
+        }
+        return hasMemory;
+    }
+
+    /**
+     * Whether a frame of the largest size would not fit, or memory is short and the backlog is
+     * long.
+     */
     boolean isCongested() {
-        return (long) inFlightBytes
-                        + (end - start)
-                        + FrameReader.HEADER_BYTES
-                        + localFrameLimitBytes
-                > limitBytes;
+        return (backlogBytes > WINDOW_BYTES && !hasMemoryFor(localFrameLimitBytes))
+                || (long) inFlightBytes
+                                + backlogBytes
+                                + FrameReader.HEADER_BYTES
+                                + localFrameLimitBytes
+                        > limitBytes;
     }
 
     /** Queues a heartbeat, unless a message was sent in this interval or is still being written. */
     void addHeartbeat() {
-        if (!hasSentSinceHeartbeat && start == end && inFlightBytes == 0) {
+        if (!hasSentSinceHeartbeat && backlogBytes == 0 && inFlightBytes == 0) {
             append(HEARTBEAT, HEARTBEAT.length);
             flushLater();
         }
@@ -132,12 +160,12 @@ final class Outbox {
      * Writes all queued frames regardless of the window. Called just before the socket is closed.
      */
     void writeAll() {
-        writeBatch(end - start);
+        writeBatch(backlogBytes);
     }
 
     private void append(byte[] frame, int length) {
         int neededBytes = FrameReader.HEADER_BYTES + length;
-        if (socket != null && start == end && neededBytes <= WINDOW_BYTES - inFlightBytes) {
+        if (socket != null && backlogBytes == 0 && neededBytes <= WINDOW_BYTES - inFlightBytes) {
             reserveInBatch(socket, neededBytes).writeInt(length).writeBytes(frame, 0, length);
         } else {
             addToBacklog(frame, length);
@@ -156,28 +184,20 @@ final class Outbox {
     }
 
     private void addToBacklog(byte[] frame, int length) {
-        int neededBytes = FrameReader.HEADER_BYTES + length;
-        if (backlog.length - end < neededBytes) {
-            int backlogBytes = end - start;
-            byte[] target =
-                    backlogBytes + neededBytes <= backlog.length / 2
-                            ? backlog
-                            : new byte
-                                    [Math.max(
-                                            backlogBytes + neededBytes,
-                                            (int) Math.min(2L * backlog.length, limitBytes))];
-            System.arraycopy(backlog, start, target, 0, backlogBytes);
-            backlog = target;
-            start = 0;
-            end = backlogBytes;
+        ByteBuffer header = ByteBuffer.allocate(FrameReader.HEADER_BYTES).putInt(0, length);
+        // The loop does not reuse so large a buffer, so it needs no copy.
+        boolean isOwned = frame.length > ShardLoop.MAX_RETAINED_BYTES;
+        ByteBuffer body =
+                ByteBuffer.wrap(isOwned ? frame : Arrays.copyOf(frame, length), 0, length);
+        for (ByteBuffer part : List.of(header, body)) {
+            memory.forceAcquire(HeapCost.ofArray(part.capacity()));
+            backlog.add(part);
+            backlogBytes += part.remaining();
         }
-        FrameReader.putLength(backlog, end, length);
-        System.arraycopy(frame, 0, backlog, end + FrameReader.HEADER_BYTES, length);
-        end += neededBytes;
     }
 
     private void flushLater() {
-        if (!flushQueued && socket != null && (batch != null || end > start)) {
+        if (!flushQueued && socket != null && (batch != null || backlogBytes > 0)) {
             flushQueued = true;
             loop.execute(this::flush);
         }
@@ -185,23 +205,17 @@ final class Outbox {
 
     private void flush() {
         flushQueued = false;
-        writeBatch(Math.min(WINDOW_BYTES - inFlightBytes, end - start));
+        writeBatch(Math.min(WINDOW_BYTES - inFlightBytes, backlogBytes));
     }
 
     /** Writes the batch, followed by the given number of bytes from the backlog. */
-    private void writeBatch(int backlogBytes) {
+    private void writeBatch(int bytesFromBacklog) {
         NetSocket activeSocket = socket;
         if (activeSocket == null) {
             return;
         }
-        if (backlogBytes > 0) {
-            reserveInBatch(activeSocket, backlogBytes).writeBytes(backlog, start, backlogBytes);
-            start += backlogBytes;
-            if (start == end) {
-                start = 0;
-                end = 0;
-                shrink();
-            }
+        if (bytesFromBacklog > 0) {
+            moveBacklogTo(reserveInBatch(activeSocket, bytesFromBacklog), bytesFromBacklog);
         }
         ByteBuf bytes = batch;
         if (bytes != null) {
@@ -236,9 +250,17 @@ final class Outbox {
                 });
     }
 
-    private void shrink() {
-        if (backlog.length > MAX_RETAINED_BYTES) {
-            backlog = new byte[INITIAL_BUFFER_BYTES];
+    private void moveBacklogTo(ByteBuf target, int bytes) {
+        backlogBytes -= bytes;
+        for (int left = bytes; left > 0; ) {
+            ByteBuffer part = backlog.element();
+            int length = Math.min(left, part.remaining());
+            target.writeBytes(part.array(), part.position(), length);
+            part.position(part.position() + length);
+            left -= length;
+            if (!part.hasRemaining()) {
+                memory.release(HeapCost.ofArray(backlog.remove().capacity()));
+            }
         }
     }
 }

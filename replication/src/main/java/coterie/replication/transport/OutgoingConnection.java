@@ -77,7 +77,9 @@ final class OutgoingConnection {
         PeerSettings.Limits limits = transport.limits();
         this.backoff =
                 new Backoff(limits.initialRetryDelay().toNanos(), limits.maxRetryDelay().toNanos());
-        this.outbox = new Outbox(loop, limits, transport.counters(), peer::delayNanos);
+        this.outbox =
+                new Outbox(
+                        loop, limits, transport.counters(), transport.memory(), peer::delayNanos);
         this.heartbeat =
                 new Heartbeat(
                         loop,

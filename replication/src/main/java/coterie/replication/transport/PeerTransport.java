@@ -9,6 +9,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.storage.ShardMap;
+import coterie.storage.memory.Quota;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
@@ -124,10 +125,14 @@ public final class PeerTransport {
      *     block
      * @param incarnations supplies the storage shards' current incarnations for each handshake
      * @param epoch supplies the node's ring epoch; called from any thread
+     * @param memory counts the messages that are queued or being received
      * @return the bound port, or a failure if binding fails
      */
     public Future<Integer> start(
-            PeerListener listener, Supplier<List<Long>> incarnations, Supplier<Epoch> epoch) {
+            PeerListener listener,
+            Supplier<List<Long>> incarnations,
+            Supplier<Epoch> epoch,
+            Quota memory) {
         peers.setListener(listener);
         Handshake handshake = new Handshake(settings, peers, shards.size(), incarnations, epoch);
         TransportContext context =
@@ -137,7 +142,8 @@ public final class PeerTransport {
                         handshake,
                         counters,
                         new RejectionLog(),
-                        settings.authenticator());
+                        settings.authenticator(),
+                        memory);
         servers = shards.stream().map(loop -> new PeerServer(vertx, loop, context)).toList();
         Future<HostPort> bind =
                 NameLookup.SYSTEM.resolve(settings.bind(), shards.getFirst().context());

@@ -34,7 +34,7 @@ public final class ShardLoop {
      * The encoding buffer is reused up to this size, so that it need not grow again for each large
      * value.
      */
-    private static final int MAX_RETAINED_BYTES = 1 << 20;
+    static final int MAX_RETAINED_BYTES = 1 << 20;
 
     private final int index;
     private final Context context;

@@ -1,5 +1,7 @@
 package coterie.replication.transport;
 
+import coterie.storage.memory.Quota;
+
 /** The dependencies that all connections of one node share. */
 record TransportContext(
         PeerSettings.Limits limits,
@@ -7,4 +9,5 @@ record TransportContext(
         Handshake handshake,
         TransportCounters counters,
         RejectionLog rejectionLog,
-        PeerAuthenticator authenticator) {}
+        PeerAuthenticator authenticator,
+        Quota memory) {}

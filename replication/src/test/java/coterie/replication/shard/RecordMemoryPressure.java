@@ -7,7 +7,7 @@ public final class RecordMemoryPressure {
 
     /** Reserves the whole limit, and returns a task that releases it. */
     public static Runnable exhaust(NodePort node) {
-        RecordMemoryUsage memory = node.recordMemory(0);
+        RecordMemoryUsage memory = new RecordMemoryUsage(node.memory().records(), 1);
         long bytes = NodeSettings.DEFAULT.maxRecordMemoryBytes();
         memory.add(bytes);
         return () -> memory.add(-bytes);

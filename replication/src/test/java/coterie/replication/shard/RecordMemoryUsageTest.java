@@ -23,6 +23,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ReplicatedRecord;
+import coterie.storage.memory.Quota;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
@@ -74,7 +75,9 @@ class RecordMemoryUsageTest {
 
     @Test
     void shardsShareOneMemoryLimit() {
-        List<RecordMemoryUsage> shards = RecordMemoryUsage.ofShards(2, 10);
+        Quota quota = new Quota("bytes", 10);
+        List<RecordMemoryUsage> shards =
+                List.of(new RecordMemoryUsage(quota, 2), new RecordMemoryUsage(quota, 2));
 
         shards.getFirst().add(9);
         assertThat(shards).noneMatch(RecordMemoryUsage::isLimitReached);
@@ -226,7 +229,7 @@ class RecordMemoryUsageTest {
         cluster.advanceMillis(500);
         cluster.setMessageFilter(
                 (_, message) -> !(message instanceof RegisterReply.AcceptorResponse));
-        first.recordMemory(0).add(NodeSettings.DEFAULT.maxRecordMemoryBytes() - RECORD_BYTES);
+        memoryOf(first).add(NodeSettings.DEFAULT.maxRecordMemoryBytes() - RECORD_BYTES);
 
         first.strongKeys()
                 .execute(
@@ -234,9 +237,9 @@ class RecordMemoryUsageTest {
                         _ -> {});
 
         cluster.advanceMillis(10);
-        assertThat(first.recordMemory(0).isLimitReached()).isTrue();
+        assertThat(memoryOf(first).isLimitReached()).isTrue();
         cluster.advanceMillis(10_000);
-        assertThat(first.recordMemory(0).isLimitReached()).isFalse();
+        assertThat(memoryOf(first).isLimitReached()).isFalse();
     }
 
     @Test
@@ -247,7 +250,7 @@ class RecordMemoryUsageTest {
         cluster.advanceMillis(500);
         cluster.isolate(primary(cluster, 0).self().value());
         second.peerListener().onConnected(primary(cluster, 0).self());
-        second.recordMemory(0).add(NodeSettings.DEFAULT.maxRecordMemoryBytes() - RECORD_BYTES);
+        memoryOf(second).add(NodeSettings.DEFAULT.maxRecordMemoryBytes() - RECORD_BYTES);
         long prepares = cluster.count(Event.STRONG_PREPARE);
 
         writeStrongKey(second);
@@ -255,7 +258,7 @@ class RecordMemoryUsageTest {
         int millisAtMemoryLimit = 0;
         for (int millis = 0; millis < 1_000; millis++) {
             cluster.advanceMillis(1);
-            millisAtMemoryLimit += second.recordMemory(0).isLimitReached() ? 1 : 0;
+            millisAtMemoryLimit += memoryOf(second).isLimitReached() ? 1 : 0;
         }
         assertThat(millisAtMemoryLimit).as("only during its two phases").isBetween(1, 20);
         assertThat(cluster.count(Event.STRONG_PREPARE)).isGreaterThan(prepares);
@@ -292,5 +295,9 @@ class RecordMemoryUsageTest {
         assertThat(writeOutcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
         assertThat(memory.isLimitReached()).isFalse();
         assertThat(fixture.n1().engine().hintBacklogs()).hasSize(1);
+    }
+
+    private static RecordMemoryUsage memoryOf(Node node) {
+        return new RecordMemoryUsage(node.memory().records(), 1);
     }
 }

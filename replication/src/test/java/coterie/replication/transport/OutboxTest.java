@@ -14,6 +14,7 @@ import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.await.Await;
+import coterie.storage.memory.Quota;
 import coterie.storage.version.Content;
 import io.vertx.core.Vertx;
 import java.net.InetAddress;
@@ -65,7 +66,8 @@ class OutboxTest {
                             Duration.ofSeconds(1),
                             Duration.ofSeconds(1),
                             Await.LIMIT);
-            Outbox outbox = new Outbox(loop, limits, counters, () -> 0);
+            Outbox outbox =
+                    new Outbox(loop, limits, counters, new Quota("bytes", Long.MAX_VALUE), () -> 0);
             for (int i = 0; i < FRAMES; i++) {
                 assertThat(outbox.isCongested())
                         .isEqualTo(
@@ -88,7 +90,13 @@ class OutboxTest {
             TransportCounters counters = new TransportCounters();
             Peers peers = new Peers(settingsWithoutPort(), counters);
             ShardLoop loop = new ShardLoop(vertx, 0, peers, fault -> assertThat(fault).isNull());
-            Outbox outbox = new Outbox(loop, TransportFixture.LIMITS, counters, () -> 0);
+            Outbox outbox =
+                    new Outbox(
+                            loop,
+                            TransportFixture.LIMITS,
+                            counters,
+                            new Quota("bytes", Long.MAX_VALUE),
+                            () -> 0);
             loop.context()
                     .runOnContext(_ ->
                             vertx.createNetClient()

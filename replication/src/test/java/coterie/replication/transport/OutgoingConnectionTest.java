@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Epoch;
 import coterie.ring.await.Await;
+import coterie.storage.memory.Quota;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
 import java.util.List;
@@ -32,7 +33,8 @@ class OutgoingConnectionTest {
                             handshake,
                             counters,
                             new RejectionLog(),
-                            settings.authenticator());
+                            settings.authenticator(),
+                            new Quota("bytes", Long.MAX_VALUE));
             ShardLoop loop = new ShardLoop(vertx, 0, peers, fixture.fatalErrors::add);
             Peer peer = requireNonNull(peers.get(TransportFixture.N2));
             NetClient client = vertx.createNetClient();

@@ -7,6 +7,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.await.Await;
 import coterie.ring.ports.TestPorts;
+import coterie.storage.memory.Quota;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -95,7 +96,12 @@ final class TransportFixture implements AutoCloseable {
     }
 
     void start(PeerTransport transport, PeerListener listener) {
-        await(transport.start(listener, () -> List.of(7L, 8L), () -> Epoch.FIRST));
+        await(
+                transport.start(
+                        listener,
+                        () -> List.of(7L, 8L),
+                        () -> Epoch.FIRST,
+                        new Quota("bytes", Long.MAX_VALUE)));
     }
 
     @Override

@@ -23,6 +23,7 @@ import coterie.http.edge.Use;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
 import coterie.ring.Key;
+import coterie.storage.memory.HeapCost;
 import coterie.telemetry.Meters;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
@@ -235,7 +236,7 @@ public final class DynamoEndpoint implements RpcApi {
                 response -> {
                     reader.release();
                     exchange.runOnEventLoop(
-                            isRead ? response.body().length : 0,
+                            isRead ? HeapCost.ofArray(response.body().length) : 0,
                             () -> {
                                 if (!uses.isEmpty() || response.error() != ErrorType.THROTTLING) {
                                     exchange.telemetry().setUses(List.copyOf(uses));

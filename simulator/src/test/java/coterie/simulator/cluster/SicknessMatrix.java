@@ -279,7 +279,7 @@ final class SicknessMatrix implements Interceptor {
     }
 
     private static void addRecordMemory(Node node, int timesLimit) {
-        node.recordMemory(0).add(timesLimit * node.settings().maxRecordMemoryBytes());
+        node.memory().records().forceAcquire(timesLimit * node.settings().maxRecordMemoryBytes());
     }
 
     private static void restart(Machine machine) {

@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.storage.memory.HeapCost;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -28,7 +29,9 @@ final class RowArena {
      * ZGC does not move objects above 4 MiB, and allocates them in multiples of 2 MiB. This size
      * plus the array header fits in 6 MiB.
      */
-    static final int MAX_CHUNK_BYTES = (6 << 20) - 64;
+    static final int MAX_CHUNK_BYTES = (6 << 20) - RowArena.HEADER_MARGIN_BYTES;
+
+    private static final int HEADER_MARGIN_BYTES = 64;
 
     /**
      * Extra capacity for each value. A record grows by about this much when three more replicas
@@ -80,12 +83,20 @@ final class RowArena {
 
     private long allocate(int length) {
         int nextChunkBytes = Math.clamp(bytes / GROWTH_DIVISOR, FIRST_CHUNK_BYTES, MAX_CHUNK_BYTES);
-        bytes += length;
         if (length > nextChunkBytes / GROWTH_DIVISOR) {
+            bytes += HeapCost.ofArray(length);
             return address(addChunk(length), 0);
         }
+        bytes += length;
         if (length > chunks[currentChunk].length - usedInChunk) {
-            currentChunk = addChunk(nextChunkBytes);
+            // The chunk uses all that it costs.
+            currentChunk =
+                    addChunk(
+                            (int)
+                                    Math.max(
+                                            nextChunkBytes,
+                                            HeapCost.ofArray(nextChunkBytes)
+                                                    - HEADER_MARGIN_BYTES));
             usedInChunk = 0;
         }
         usedInChunk += length;
@@ -153,7 +164,7 @@ final class RowArena {
                 chunk, offset(row) + KEY_OFFSET, keyEnd(chunk, row), key, 0, key.length);
     }
 
-    /** Returns the total size of all rows. Only the thread that adds rows may call it. */
+    /** Returns what all rows take of the heap. Only the thread that adds rows may call it. */
     long bytes() {
         return bytes;
     }

@@ -1,5 +1,6 @@
 package coterie.storage.version;
 
+import coterie.storage.memory.HeapCost;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -607,7 +608,11 @@ public final class Siblings {
      */
     public long heapBytes() {
         long bytesEach = isLargeMap() ? PACKED_ENTRY_HEAP_BYTES : SIBLING_HEAP_BYTES;
-        return sizeBytes() + bytesEach * Math.max(0, values.size() - 1);
+        long valueBytes =
+                sizeBytes <= HeapCost.MAX_EXACT_BYTES || isLargeMap()
+                        ? sizeBytes
+                        : values.stream().mapToLong(sibling -> sibling.value().heapBytes()).sum();
+        return valueBytes + bytesEach * Math.max(0, values.size() - 1);
     }
 
     @Override

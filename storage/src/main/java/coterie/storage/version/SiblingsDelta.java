@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Siblings without the values that the receiver is expected to have. A dot is never issued twice,
- * so it identifies a value, except for a counter's total and a touched value, which are never
- * omitted.
+ * so it identifies a value, except for a counter's total, which is never omitted, and for the
+ * expiry of a touched value.
  *
  * @param partialSiblings all siblings and their context, with an empty placeholder for each omitted
  *     value. It must never be stored or merged
@@ -33,18 +33,24 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
         }
     }
 
-    /** Omits the known values, or returns null if they are too small. */
+    /** Omits the known values that are untouched, or returns null if they are too small. */
     public static @Nullable SiblingsDelta of(Siblings siblings, Predicate<Sibling> isKnown) {
-        if (siblings.values().size() < 2) {
-            return null;
-        }
+        return siblings.values().size() < 2
+                ? null
+                : withTouches(siblings, sibling -> !sibling.isTouched() && isKnown.test(sibling));
+    }
+
+    /**
+     * Also omits touched values, whose placeholders keep the touch. Requires cluster version 0.10.
+     */
+    public static @Nullable SiblingsDelta withTouches(
+            Siblings siblings, Predicate<Sibling> isKnown) {
         List<Sibling> partialSiblings = new ArrayList<>(siblings.values());
         BitSet omitted = new BitSet();
         long omittedBytes = 0;
         for (int i = 0; i < partialSiblings.size(); i++) {
             Sibling sibling = partialSiblings.get(i);
             if (!sibling.isTombstone()
-                    && !sibling.isTouched()
                     && !sibling.value().isCounterTotal()
                     && !sibling.value().isExpiryMarker()
                     && !sibling.value().isCounterRemoval()
@@ -52,7 +58,11 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
                 omittedBytes += sibling.value().sizeBytes();
                 omitted.set(i);
                 partialSiblings.set(
-                        i, new Sibling(sibling.dot(), sibling.writtenAtMillis(), PLACEHOLDER));
+                        i,
+                        withTouchOf(
+                                sibling,
+                                new Sibling(
+                                        sibling.dot(), sibling.writtenAtMillis(), PLACEHOLDER)));
             }
         }
         return omittedBytes < MIN_OMITTED_BYTES
@@ -83,12 +93,26 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
                 if (localValues.get(localIndex).writtenAtMillis() != sibling.writtenAtMillis()) {
                     return null; // merging the whole record reports that the replicas have diverged
                 }
-                values.add(localValues.get(localIndex));
+                if (sibling.isTouched() && localValues.get(localIndex).isTombstone()) {
+                    return null;
+                }
+                values.add(withTouchOf(sibling, localValues.get(localIndex)));
             } else if (!local.context().covers(sibling.dot())) {
                 return null;
             }
         }
         return new Siblings(partialSiblings.context(), List.copyOf(values));
+    }
+
+    private static Sibling withTouchOf(Sibling source, Sibling target) {
+        return source.isTouched()
+                ? new Sibling(
+                        target.dot(),
+                        target.writtenAtMillis(),
+                        ((Content) target.value()).expiringAt(source.value().expiresAtMillis()),
+                        source.touchRevision(),
+                        target.tag())
+                : target;
     }
 
     @Override

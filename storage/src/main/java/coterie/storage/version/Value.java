@@ -1,5 +1,7 @@
 package coterie.storage.version;
 
+import coterie.storage.memory.HeapCost;
+
 /** The value of a sibling: either the content that a client stored, or a tombstone. */
 public sealed interface Value permits Content, Tombstone {
     /** The expiry time of a value that does not expire. */
@@ -15,6 +17,11 @@ public sealed interface Value permits Content, Tombstone {
      * The size that counts towards a key's limits: the uncompressed length, or 0 for a tombstone.
      */
     int sizeBytes();
+
+    /** What the uncompressed value takes of the heap. */
+    default long heapBytes() {
+        return HeapCost.ofArray(sizeBytes());
+    }
 
     /** The size on disk and in messages, which is smaller if the value is compressed. */
     default int storedBytes() {

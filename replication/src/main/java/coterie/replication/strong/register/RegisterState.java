@@ -176,4 +176,11 @@ public record RegisterState(
         return (content != null && content.contentType().equals(OMITTED_VALUE.contentType()))
                 || (intent != null && OMITTED_VALUE.equals(intent.newValue()));
     }
+
+    /** What the values take of the heap. */
+    public long heapBytes() {
+        Value newValue = intent == null ? null : intent.newValue();
+        return (content == null ? 0 : content.heapBytes())
+                + (newValue == null ? 0 : newValue.heapBytes());
+    }
 }

@@ -9,6 +9,7 @@ import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.storage.memory.Quota;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,11 +29,13 @@ final class SnapshotRead {
 
     private final DeadlineScope scope;
     private final Transactions transactions;
+    private final Quota memory;
     private final List<Key> keys;
     private final Consumer<SnapshotOutcome> listener;
     private final SortedMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private final Map<Key, Revision> revisions = new HashMap<>();
     private long valueBytes;
+    private long reservedBytes;
     private @Nullable SnapshotOutcome rejection;
 
     /** A marker that changes with every write to a key. */
@@ -54,6 +57,7 @@ final class SnapshotRead {
             Consumer<SnapshotOutcome> listener) {
         this.scope = new DeadlineScope(context, timeoutNanos, this::respond);
         this.transactions = transactions;
+        this.memory = context.memory();
         this.keys = keys;
         this.listener = listener;
     }
@@ -118,20 +122,22 @@ final class SnapshotRead {
     }
 
     private void addValue(Key key, StrongOutcome.Found found) {
-        values.put(key, found);
         valueBytes += found.content().sizeBytes();
-        boolean isWithinShardLimit = transactions.addSnapshotBytes(found.content().sizeBytes());
-        if (valueBytes > SnapshotOutcome.MAX_BYTES || !isWithinShardLimit) {
-            rejection =
-                    valueBytes > SnapshotOutcome.MAX_BYTES
-                            ? SnapshotOutcome.TooLarge.TOO_LARGE
-                            : Failure.Overloaded.OVERLOADED;
-            dropValues();
+        if (valueBytes > SnapshotOutcome.MAX_BYTES) {
+            rejection = SnapshotOutcome.TooLarge.TOO_LARGE;
+        } else if (memory.reserve(found.content().heapBytes(), reservedBytes) != null) {
+            rejection = Failure.Overloaded.OVERLOADED;
+        } else {
+            reservedBytes += found.content().heapBytes();
+            values.put(key, found);
+            return;
         }
+        dropValues();
     }
 
     private void dropValues() {
-        boolean _ = transactions.addSnapshotBytes(-valueBytes);
+        memory.release(reservedBytes);
+        reservedBytes = 0;
         valueBytes = 0;
         values.clear();
     }

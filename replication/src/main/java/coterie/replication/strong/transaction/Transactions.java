@@ -23,15 +23,9 @@ import java.util.function.Supplier;
  */
 public final class Transactions {
 
-    /**
-     * The memory limit for all snapshots of a shard together. A small request can read megabytes.
-     */
-    private static final long MAX_SNAPSHOT_BYTES = 2L * SnapshotOutcome.MAX_BYTES;
-
     private final TransactionEnvironment context;
     private final Supplier<Version> versionGenerator;
     private final TransactionCleanup cleanup;
-    private long snapshotBytes;
 
     /**
      * @param versionGenerator generates unique versions, which must also differ from those of
@@ -77,12 +71,6 @@ public final class Transactions {
     /** Reads a consistent snapshot of the keys. */
     public void snapshot(List<Key> keys, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
         new SnapshotRead(context, this, keys, timeoutNanos, listener).start();
-    }
-
-    /** Adjusts the memory used by snapshots, and returns whether it is still within the limit. */
-    boolean addSnapshotBytes(long deltaBytes) {
-        snapshotBytes += deltaBytes;
-        return snapshotBytes <= MAX_SNAPSHOT_BYTES;
     }
 
     /**

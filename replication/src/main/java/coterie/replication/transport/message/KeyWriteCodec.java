@@ -9,8 +9,10 @@ import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapUpdateCodec;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 
 /** Encodes and decodes the action of a forwarded write, in the layout of a value. */
@@ -21,6 +23,7 @@ final class KeyWriteCodec {
 
     private static final String TOUCH_TYPE = "\0touch";
 
+    private static final String TOUCH_DELTA_TYPE = "\0touch-delta";
     private static final String RESTORE_TYPE = "\0restore";
 
     private KeyWriteCodec() {}
@@ -36,6 +39,12 @@ final class KeyWriteCodec {
                         Output bytes = new Output();
                         VersionCodec.encode(bytes, siblings);
                         yield new Content(TOUCH_TYPE, bytes.toBytes());
+                    }
+                    case KeyWrite.StoreTouchedDelta(SiblingsDelta delta) -> {
+                        Output bytes = new Output();
+                        VersionCodec.encodeOmitted(bytes, delta);
+                        VersionCodec.encode(bytes, delta.partialSiblings());
+                        yield new Content(TOUCH_DELTA_TYPE, bytes.toBytes());
                     }
                     case KeyWrite.Restore restore ->
                             new Content(RESTORE_TYPE, encodeRestore(restore));
@@ -53,6 +62,12 @@ final class KeyWriteCodec {
         if (value instanceof Content content && content.contentType().equals(TOUCH_TYPE)) {
             return new KeyWrite.StoreTouched(
                     VersionCodec.decodeSiblings(new Input(content.bytes())));
+        }
+        if (value instanceof Content content && content.contentType().equals(TOUCH_DELTA_TYPE)) {
+            Input bytes = new Input(content.bytes());
+            BitSet omitted = VersionCodec.decodeOmitted(bytes);
+            return new KeyWrite.StoreTouchedDelta(
+                    new SiblingsDelta(VersionCodec.decodeSiblings(bytes), omitted));
         }
         return value instanceof Content content && content.contentType().equals(MAP_UPDATE_TYPE)
                 ? new KeyWrite.UpdateMap(MapUpdateCodec.decode(content.bytes()))

@@ -38,6 +38,21 @@ public final class MessageCodec {
      */
     public record UnknownReply(long id, Epoch epoch) implements Decoded {}
 
+    /** The kind, the id and the epoch. */
+    public static final int HEADER_BYTES = 1 + 2 * Long.BYTES;
+
+    /** Decodes only a message's header, as if its kind were unknown. */
+    public static Decoded decodeHeader(byte[] bytes, int offset) throws MalformedException {
+        Input in = new Input(bytes, offset, HEADER_BYTES);
+        try {
+            return in.u8() < FIRST_REPLY_KIND
+                    ? new UnknownRequest(in.u64(), new Epoch(in.u64()))
+                    : new UnknownReply(in.u64(), new Epoch(in.u64()));
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
+        }
+    }
+
     /** Appends the message's bytes. */
     public static void encode(Message message, Output out) {
         out.u8(MessageTable.ALL.kindOf(message));

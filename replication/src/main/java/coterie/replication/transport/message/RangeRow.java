@@ -74,7 +74,7 @@ public record RangeRow(
     public long heapBytes() {
         return key.length
                 + (siblings == null ? 0 : siblings.heapBytes())
-                + (strongValue == null ? 0 : strongValue.content().sizeBytes());
+                + (strongValue == null ? 0 : strongValue.content().heapBytes());
     }
 
     void encode(Output out) {

@@ -12,6 +12,7 @@ import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.register.Version;
 import coterie.replication.testkit.FakeEnvironment;
 import coterie.ring.Epoch;
+import coterie.storage.memory.Quota;
 import coterie.storage.testkit.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,7 @@ class SnapshotReadTest {
                 new TransactionEnvironment(
                         new FakeEnvironment(time),
                         _ -> {},
+                        new Quota("bytes", 1 << 20),
                         (request, listener) -> {
                             reads.add(request);
                             time.schedule(

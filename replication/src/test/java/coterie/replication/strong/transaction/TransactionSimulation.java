@@ -20,6 +20,7 @@ import coterie.replication.testkit.FakeEnvironment;
 import coterie.replication.testkit.TransactionWorkload;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
+import coterie.storage.memory.Quota;
 import coterie.storage.testkit.VirtualTime;
 import coterie.storage.version.Content;
 import java.util.HashMap;
@@ -186,7 +187,11 @@ final class TransactionSimulation {
             this.canFail = kind != null;
             this.transactions =
                     new Transactions(
-                            new TransactionEnvironment(this, _ -> {}, this::sendToRegister),
+                            new TransactionEnvironment(
+                                    this,
+                                    _ -> {},
+                                    new Quota("bytes", Long.MAX_VALUE),
+                                    this::sendToRegister),
                             TransactionSimulation.this::nextVersion);
         }
 

@@ -1,0 +1,53 @@
+package coterie.storage.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class NodeMemoryTest {
+    private static final long MIB = 1 << 20;
+
+    private final NodeMemory memory = new NodeMemory(40 * MIB);
+
+    @Test
+    void allUsesShareOnePoolInWhichMessagesHavePriority() {
+        assertThat(memory.bodies().reserve(30 * MIB, 0)).isNull();
+        assertThat(memory.responses().reserve(30 * MIB, 0)).isNull();
+
+        assertThat(memory.records().reserve(MIB, 0)).isSameAs(memory.records());
+        assertThat(memory.records().reserve(1_000, 0)).as("a small record").isNull();
+        assertThat(memory.messages().reserve(19 * MIB, 0)).isNull();
+        assertThat(memory.messages().reserve(MIB, 0)).isSameAs(memory.messages());
+        assertThat(memory.usedBytes()).isEqualTo(79 * MIB + 1_000);
+    }
+
+    @Test
+    void oneHolderExceedsALimitOnlyWhileTheOthersHoldLittle() {
+        Quota share = memory.bodies().newShare(100, 0);
+        memory.bodies().forceAcquire(11 * MIB);
+        assertThat(share.reserve(20 * MIB, 0)).isNull();
+
+        assertThat(share.reserve(50 * MIB, 20 * MIB)).isSameAs(memory.bodies());
+        assertThat(share.used()).isEqualTo(20 * MIB);
+
+        memory.bodies().release(MIB);
+        assertThat(share.reserve(50 * MIB, 20 * MIB)).isNull();
+        assertThat(memory.bodies().reserve(MIB, 0)).isSameAs(memory.bodies());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "230, 524272, 524272",
+        "230, 524273, 2097152",
+        "256, 1048560, 1048560",
+        "256, 1048576, 2097152",
+        "512, 1048576, 1048576",
+        "512, 2097152, 4194304",
+        "32768, 4194304, 6291456"
+    })
+    void largeArrayCostsWholePages(long heapMiB, long length, long cost) {
+        assertThat(HeapCost.ofArray(length, HeapCost.maxExactBytes(heapMiB * MIB))).isEqualTo(cost);
+    }
+}
