@@ -90,7 +90,12 @@ final class ReadResponseWriter {
                 isUnchanged,
                 () -> {
                     addReadHeaders(exchange, read, token);
-                    exchange.entityTag(tag);
+                    if (read.partialRead() == null) {
+                        exchange.entityTag(tag);
+                    } else {
+                        // A cache would keep the partial headers, which a later 304 cannot remove.
+                        exchange.header(HttpHeaders.ETAG, tag);
+                    }
                     Expiry.addResponseHeader(exchange, singleValue);
                     if (isConditional && respondToPreconditions(exchange, tag)) {
                         return;

@@ -1,11 +1,16 @@
 package coterie.http.edge;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.http.keys.ObjectDocument;
+import coterie.replication.api.Failure;
+import coterie.replication.api.ReadOutcome;
+import coterie.ring.Key;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -59,6 +64,32 @@ class ResponseHeadersTest {
         }
         try (RawClient client = api.client()) {
             assertCacheHeaders(client.send("no request\r\n\r\n").receive(), 400, "no-store");
+        }
+    }
+
+    /** A cache would keep the partial headers, because a later 304 does not remove them. */
+    @Test
+    void aPartialReadIsNotCached() {
+        api.store.storeLarge("b", "partial", 1);
+        String tag = api.request("GET", "/v1/kv/b/partial").requiredHeader("ETag");
+        for (boolean isUnchanged : List.of(false, true)) {
+            api.store.nextRead =
+                    new ReadOutcome.Read(
+                            api.store.siblings(Key.of("b", "partial".getBytes(UTF_8))),
+                            api.store.receipt(1),
+                            null,
+                            new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE),
+                            false,
+                            false);
+
+            var response =
+                    api.request(
+                            "GET",
+                            "/v1/kv/b/partial",
+                            "If-None-Match: " + (isUnchanged ? tag : "\"other\""));
+
+            assertCacheHeaders(response, isUnchanged ? 304 : 200, "no-store");
+            assertThat(response.header("ETag")).isEqualTo(tag);
         }
     }
 
