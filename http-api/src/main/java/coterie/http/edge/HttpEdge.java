@@ -58,6 +58,14 @@ public final class HttpEdge {
 
     private static final int MAX_STREAMS = 128;
 
+    /**
+     * A proxy resets a stream whenever the client of a watch leaves, so the default of 200 is too
+     * low. The bound remains against floods of resets (CVE-2023-44487).
+     */
+    private static final int MAX_RESETS_PER_WINDOW = 10_000;
+
+    private static final int RESET_WINDOW_SECONDS = 30;
+
     private final RequestMeter meter;
     private final AdmissionControl admission;
     private final RequestTelemetry.Sinks sinks;
@@ -123,6 +131,9 @@ public final class HttpEdge {
         if (tls != null) {
             options.setSsl(true)
                     .setUseAlpn(true)
+                    .setHttp2RstFloodMaxRstFramePerWindow(MAX_RESETS_PER_WINDOW)
+                    .setHttp2RstFloodWindowDuration(RESET_WINDOW_SECONDS)
+                    .setHttp2RstFloodWindowDurationTimeUnit(TimeUnit.SECONDS)
                     .setKeyCertOptions(tls.getKeyCertOptions())
                     .setTrustOptions(tls.getTrustOptions())
                     .setClientAuth(tls.getClientAuth())

@@ -1,6 +1,9 @@
 package coterie.cli.endtoend.network;
 
 import static coterie.cli.testkit.PartitionableCluster.await;
+import static io.netty.handler.codec.http2.Http2Flags.END_HEADERS;
+import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,14 +24,18 @@ import coterie.ring.NodeId;
 import coterie.ring.await.Await;
 import coterie.security.CertificateReloader;
 import coterie.security.Certificates;
+import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.pkitesting.X509Bundle;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.Certificate;
@@ -39,6 +46,7 @@ import java.util.function.DoublePredicate;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -280,6 +288,53 @@ class TlsTest {
             awaitMetric(cluster, "coterie_http_cut_off_total", value -> value == 1);
             awaitMetric(cluster, BUFFERED_BYTES_METRIC, value -> value == 0);
         }
+    }
+
+    /** A proxy cancels a watch whenever one of its users leaves. */
+    @Test
+    void anHttp2ConnectionSurvivesManyCancelledRequests() throws Exception {
+        try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 1, settings());
+                SSLSocket socket =
+                        (SSLSocket)
+                                clientContext()
+                                        .getSocketFactory()
+                                        .createSocket(
+                                                "127.0.0.1",
+                                                URI.create(cluster.url(0)).getPort())) {
+            SSLParameters parameters = socket.getSSLParameters();
+            parameters.setApplicationProtocols(new String[] {"h2"});
+            socket.setSSLParameters(parameters);
+            OutputStream out = socket.getOutputStream();
+            out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(UTF_8));
+            out.write(frame(Http2FrameTypes.SETTINGS, 0, 0, ""));
+            // In HPACK: POST, https, the authority and the path.
+            String headers = "\u0083\u0087\1\011127.0.0.1\4\011/v1/batch";
+            String type = "\137\020application/json";
+            int stream = 1;
+            for (; stream < 2 * 500; stream += 2) {
+                out.write(frame(Http2FrameTypes.HEADERS, END_HEADERS, stream, headers + type));
+                out.write(frame(Http2FrameTypes.RST_STREAM, 0, stream, "\0\0\0\010"));
+            }
+            out.write(frame(Http2FrameTypes.HEADERS, END_HEADERS | END_STREAM, stream, headers));
+
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            for (int responded = 0; responded != stream; ) {
+                int lengthAndType = in.readInt();
+                assertThat((byte) lengthAndType).isNotEqualTo(Http2FrameTypes.GO_AWAY);
+                in.skipNBytes(1);
+                responded = in.readInt();
+                in.skipNBytes(lengthAndType >>> 8);
+            }
+        }
+    }
+
+    private static byte[] frame(byte type, int flags, int stream, String payload) {
+        return ByteBuffer.allocate(9 + payload.length())
+                .putInt((payload.length() << 8) | type)
+                .put((byte) flags)
+                .putInt(stream)
+                .put(payload.getBytes(ISO_8859_1))
+                .array();
     }
 
     @Test
