@@ -108,12 +108,27 @@ public final class BodyReader {
                 .with("limit", limitBytes);
     }
 
+    private Problem bodyTooLarge(String subject) {
+        String limit =
+                limitBytes == exchange.sender().quotas().bytesIn().limit()
+                        ? "this client's share of limits.bytes, which is"
+                        : switch (exchange.telemetry().operation()) {
+                            case PUT, STRONG_PUT -> "the value size limit of";
+                            case BATCH -> "the batch size limit of";
+                            default -> "this route's body size limit of";
+                        };
+        return Problem.of(
+                        ProblemCode.VALUE_TOO_LARGE,
+                        subject + " exceeds " + limit + " " + limitBytes + " bytes")
+                .with("limit", limitBytes);
+    }
+
     private void start() {
         HttpServerRequest request = exchange.request();
         String contentLength = request.getHeader(HttpHeaders.CONTENT_LENGTH);
         declaredBytes = contentLength == null ? 0 : Long.parseLong(contentLength.strip());
         if (declaredBytes > limitBytes) {
-            exchange.sendProblem(tooLarge("the body of " + declaredBytes + " bytes", limitBytes));
+            exchange.sendProblem(bodyTooLarge("the body of " + declaredBytes + " bytes"));
             return;
         }
         if (declaredBytes > 0 && !reserve((int) Math.min(declaredBytes, MAX_ADVANCE_BYTES))) {
@@ -170,7 +185,7 @@ public final class BodyReader {
         }
         int total = length + chunk.length();
         if (total > limitBytes) {
-            abort(tooLarge("the body", limitBytes));
+            abort(bodyTooLarge("the body"));
             return;
         }
         // Capping the buffer at the declared length avoids a final copy.
@@ -248,7 +263,7 @@ public final class BodyReader {
             int total = 0;
             for (int next = in.read(); next >= 0; next = in.read()) {
                 if (total == limitBytes) {
-                    throw new RequestRejectedException(tooLarge("the inflated body", limitBytes));
+                    throw new RequestRejectedException(bodyTooLarge("the inflated body"));
                 }
                 Problem rejection = tryReserve(Math.min(limitBytes, 2 * capacityBytes));
                 if (rejection != null) {
