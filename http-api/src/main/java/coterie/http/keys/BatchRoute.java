@@ -61,8 +61,8 @@ public record BatchRoute(
                             body,
                             bytes.length,
                             () ->
-                                    BatchBody.parse(bytes, isNdjson).stream()
-                                            .map(batch::parse)
+                                    BatchSplitter.split(bytes, isNdjson).stream()
+                                            .map(slice -> batch.parse(bytes, slice))
                                             .toList(),
                             requests -> {
                                 batch.addAll(requests);
@@ -129,7 +129,16 @@ public record BatchRoute(
         }
 
         /** May run on a worker thread. */
-        Parsed parse(BatchBody.Entry entry) {
+        Parsed parse(byte[] body, BatchSplitter.Slice slice) {
+            try {
+                return parse(BatchBody.parse(body, slice));
+            } catch (RequestRejectedException e) {
+                ApiOperation unknown = ApiOperation.OTHER;
+                return new Parsed(null, unknown, () -> failure(null, unknown, e));
+            }
+        }
+
+        private Parsed parse(BatchBody.Entry entry) {
             ApiOperation operation = entry.operation();
             Key key;
             try {

@@ -53,11 +53,17 @@ public final class EmbeddedValue {
      */
     public static byte[] readJson(JsonParser parser, byte[] document, boolean keepWhitespace)
             throws IOException {
-        int from = (int) parser.currentTokenLocation().getByteOffset();
+        return readJson(parser, document, 0, keepWhitespace);
+    }
+
+    /** Like the other {@code readJson}, for a parser that began at this offset of the document. */
+    static byte[] readJson(JsonParser parser, byte[] document, int offset, boolean keepWhitespace)
+            throws IOException {
+        int from = offset + (int) parser.currentTokenLocation().getByteOffset();
         parser.skipChildren();
         // Strings are parsed lazily, so the end offset is correct only after this call.
         parser.finishToken();
-        int to = (int) parser.currentLocation().getByteOffset();
+        int to = offset + (int) parser.currentLocation().getByteOffset();
         if (!keepWhitespace) {
             return Arrays.copyOfRange(document, from, to);
         }

@@ -69,6 +69,13 @@ final class KeyEntry {
      */
     static KeyEntry read(String location, List<String> allowed, JsonParser parser, byte[] body)
             throws IOException {
+        return read(location, allowed, parser, body, 0);
+    }
+
+    /** Like the other {@code read}, for a parser that began at this offset of the body. */
+    static KeyEntry read(
+            String location, List<String> allowed, JsonParser parser, byte[] body, int offset)
+            throws IOException {
         KeyEntry entry = new KeyEntry(location);
         if (parser.currentToken() != JsonToken.START_OBJECT) {
             throw entry.invalid(
@@ -83,7 +90,7 @@ final class KeyEntry {
                 throw entry.invalid(
                         "has " + quote(name) + ", but may have only " + allowed + ", each once");
             }
-            entry.fields.put(name, entry.readField(name, parser, body));
+            entry.fields.put(name, entry.readField(name, parser, body, offset));
         }
         return entry;
     }
@@ -147,7 +154,8 @@ final class KeyEntry {
         return text;
     }
 
-    private String readField(String name, JsonParser parser, byte[] body) throws IOException {
+    private String readField(String name, JsonParser parser, byte[] body, int offset)
+            throws IOException {
         JsonToken token = parser.nextToken();
         if (MapUpdateBody.OPERATIONS.contains(name)) {
             if (mapUpdateBuffer == null) {
@@ -155,12 +163,12 @@ final class KeyEntry {
                 mapUpdateBuffer.write('{');
             }
             mapUpdateBuffer.writeBytes(("\"" + name + "\":").getBytes(UTF_8));
-            mapUpdateBuffer.writeBytes(EmbeddedValue.readJson(parser, body, false));
+            mapUpdateBuffer.writeBytes(EmbeddedValue.readJson(parser, body, offset, false));
             mapUpdateBuffer.write(',');
             return "";
         }
         if (name.equals("json")) {
-            json = EmbeddedValue.readJson(parser, body, false);
+            json = EmbeddedValue.readJson(parser, body, offset, false);
             return "";
         }
         if (name.equals("overwrite")) {

@@ -3,6 +3,7 @@ package coterie.http.keys;
 import static coterie.http.BadInputTest.assertProblem;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
@@ -34,12 +35,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchRouteTest {
@@ -287,24 +291,114 @@ class BatchRouteTest {
         assertThat(api.store.puts).hasSize(1);
     }
 
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
-                    {'op':'get','bucket':'b','key':        | line 2
-                    {'op':'swap','bucket':'b','key':'k'}   | line 2 has 'swap' as op
-                    {'op':'get','bucket':'b','kye':'k'}    | line 2 has 'kye'
-                    {'bucket':'b','key':'k'}               | line 2 lacks 'op'
-                    []                                     | line 2 is '['
-                    """)
-    void malformedLineRejectsTheBatchWithItsLineNumber(String line, String expectedDetail) {
-        String body = op("put", "k", ",'text':'v'") + "\n" + line.replace('\'', '"');
+    /** Requests whose end is evident in either form of the body, and what their problem says. */
+    static Stream<Arguments> badRequests() {
+        return Stream.of(
+                arguments(op("swap", "k", ""), "has 'swap' as op"),
+                arguments(op("get", "k", ",'kye':'k'"), "has 'kye'"),
+                arguments(op("get", "k", ",'key':'k'"), "has 'key'"),
+                arguments(op("put", "k", ",'text':{'a':['}']}"), "as text"),
+                arguments("{\"bucket\":\"b\",\"key\":\"k\"}", "lacks 'op'"),
+                arguments("[]", "is '['"),
+                arguments("null", "is 'null'"),
+                arguments("{\0\0\0}", "UTF-8"),
+                arguments(op("put", "k", ",'json':NaN"), "NaN"),
+                arguments(op("put", "k", ",'text':'\\x'"), "escape"),
+                arguments(op("put", "k", ",'json':" + "1".repeat(2_000)), "Number value length"),
+                arguments(
+                        op("put", "k", ",'json':" + "[".repeat(100_000) + "]".repeat(100_000)),
+                        "nesting depth"),
+                arguments(
+                        op("update", "k", ",'increment':{'" + "x".repeat(60_000) + "':1}"),
+                        "Name length"));
+    }
 
+    @ParameterizedTest(name = "{1}")
+    @MethodSource("badRequests")
+    void aMalformedRequestFailsAlone(String bad, String expectedDetail) {
+        JsonNode results =
+                sendBatch(
+                        List.of(
+                                op("put", "a", ",'text':'\\\\'"),
+                                bad,
+                                op("put", "b", ",'json':1")));
+
+        assertThat(statuses(results)).containsExactly(204, 400, 204);
+        assertThat(results.at("/1/problem/detail").asText())
+                .contains("requests[1] in line 1", expectedDetail);
+        assertSecondLineFailsAlone(bad, expectedDetail);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{'op':'get','bucket':'b','key':",
+                "{'op':'get','bucket':'b','key':'k'",
+                "{'op':'get','bucket':'b','key':'k",
+                "{'op':'get','bucket':'b','key':'a'b'}",
+                "{'op':'put','bucket':'b','key':'k','text':'v'}}",
+                "{'op':'put','bucket':'b','key':'k','text':'v'} 1",
+                "op,bucket,key"
+            })
+    void aLineWithUnmatchedBracketsOrQuotesFailsAlone(String line) {
+        assertSecondLineFailsAlone(line.replace('\'', '"'), "");
+        assertThat(api.store.puts).hasSize(2);
+    }
+
+    private void assertSecondLineFailsAlone(String line, String expectedDetail) {
+        String body =
+                String.join(
+                        "\n",
+                        op("put", "c", ",'text':'\\'}'"),
+                        line,
+                        op("put", "d", ",'json':[2]"));
+
+        assertThat(api.send("POST", "/v1/batch", body, NDJSON).text().lines())
+                .satisfiesExactly(
+                        first -> assertThat(first).startsWith("{\"status\":204"),
+                        bad -> assertThat(bad).contains("\"status\":400", "line 2", expectedDetail),
+                        last -> assertThat(last).startsWith("{\"status\":204"));
+        assertThat(api.request("GET", "/v1/kv/b/d").text()).isEqualTo("[2]");
+    }
+
+    @Test
+    void mistakesInTwoLinesDoNotMergeTheLinesBetweenThem() {
+        String get = op("get", "k", "");
+        String body = String.join("\n", get.replace("}", ""), get, get + "}");
+
+        assertThat(api.send("POST", "/v1/batch", body, NDJSON).text().lines())
+                .map(line -> line.substring("{\"status\":".length(), line.indexOf(',')))
+                .containsExactly("400", "404", "400");
+    }
+
+    @Test
+    void aValueInAnUnfinishedRequestIsNotTakenForARequest() {
+        String put = op("put", "k", ",'text':'v'");
+        String unfinished = "{\"op\":\"put\",\"json\":\n  " + put;
         assertProblem(
-                api.send("POST", "/v1/batch", body, NDJSON), 400, "bad-request", expectedDetail);
+                api.send("POST", "/v1/batch", put + "\n" + unfinished, NDJSON),
+                400,
+                "bad-request",
+                "line 2");
+        for (String rest : List.of("," + unfinished + "]}", put + "]}", ",]}", "]", "]}1", "")) {
+            assertProblem(
+                    api.send("POST", "/v1/batch", "{\"requests\":[" + put + rest, JSON),
+                    400,
+                    "bad-request",
+                    "");
+        }
         assertThat(api.store.puts).isEmpty();
+    }
+
+    @Test
+    void aBatchAboveTheLimitOnBufferedBodiesNamesThatLimit() {
+        try (ApiServer small = server(100, 1 << 20)) {
+            assertProblem(
+                    small.send("POST", "/v1/batch", " ".repeat(2 << 20), NDJSON),
+                    413,
+                    "value-too-large",
+                    "limits.bytes");
+        }
     }
 
     @Test
@@ -319,7 +413,7 @@ class BatchRouteTest {
                 api.send("POST", "/v1/batch", put + " ".repeat(8 << 20), NDJSON),
                 413,
                 "value-too-large",
-                "8388608");
+                "the batch size limit of 8388608 bytes");
         assertProblem(api.send("POST", "/v1/batch", " ", NDJSON), 400, "bad-request", "no request");
         assertProblem(api.send("POST", "/v1/batch", put, JSON), 400, "bad-request", "x-ndjson");
         assertProblem(api.send("POST", "/v1/batch", put), 400, "bad-request", "Content-Type");

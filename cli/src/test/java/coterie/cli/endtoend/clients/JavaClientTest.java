@@ -359,6 +359,28 @@ class JavaClientTest {
         assertThat(second.isHeld()).isFalse();
     }
 
+    @Test
+    void badRequestsFailAloneInAFlush() {
+        try (Coterie client = Coterie.builder(cluster.url(0)).build()) {
+            var texts = client.bucket("beside-bad", Codec.TEXT, String::concat);
+            var maps = client.maps("bad");
+            var flushed =
+                    client.batch()
+                            .add(texts, "a", "v")
+                            .update(maps, "k", map -> map.increment("x".repeat(60_000), 1))
+                            .add(texts, "", "v")
+                            .add(texts, "x".repeat(60_000), "v")
+                            .add(texts, "large", "v".repeat(9 << 20))
+                            .add(texts, "b", "v")
+                            .flush();
+
+            assertThat(flushed.join())
+                    .noneMatch(result -> result.isPending())
+                    .map(result -> result.failure().map(CoterieException::status).orElse(204))
+                    .containsExactly(204, 400, 400, 414, 413, 204);
+        }
+    }
+
     private CliResult batch(String text) throws IOException {
         return cluster.run(0, "batch", Files.writeString(directory.resolve("batch.json"), text));
     }
@@ -368,7 +390,9 @@ class JavaClientTest {
         String get = "{\"op\":\"get\",\r\n\"bucket\":\"b\",\"key\":\"absent\"}";
         for (String form : List.of("{\"requests\":[\n%s,\n%s]}", "[\n%s,\n%s]", "\n%s\n\uFEFF%s")) {
             assertThat(batch(form.formatted(get, get)).assertSuccess().lines()).hasSize(2);
-            assertThat(batch(form.formatted(get, "{\"op\":\"x\"}")).err()).contains("line 4");
+            CliResult partly = batch(form.formatted(get, "{\"op\":\"x\"}"));
+            assertThat(partly.out()).contains("line 4");
+            assertThat(partly.err()).contains("1 of 2 requests");
             assertThat(batch(form.formatted(get, "{\"json\":NaN}")).err())
                     .contains("line 4", "NaN")
                     .doesNotContain("Feature");
