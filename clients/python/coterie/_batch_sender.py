@@ -185,6 +185,11 @@ async def _send_part(sender: Sender, part: list[Item], tag: AttemptTag | None) -
             timeout=sender.transport.timeout * (1 + len(part) // REQUESTS_PER_TIMEOUT),
         )
     except CoterieError as error:
+        if error.status == 413 and len(part) > 1 and not resent.is_set():
+            # A proxy or a node may have a lower limit, which must fail only a request that exceeds it.
+            await send_batch(sender, part[: len(part) // 2])
+            await send_batch(sender, part[len(part) // 2 :])
+            return []
         for item in part:
             item.fail(error, resent.is_set())
         return []  # The transport has already retried, if that was safe.

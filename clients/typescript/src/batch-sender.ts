@@ -117,7 +117,7 @@ export class BatchSender {
     return [...this.results].some(([item, { error }]) => error?.mayHaveApplied ?? !item.isRead);
   }
 
-  /** Returns false if the whole part failed, which the transport has already retried. */
+  /** Returns false if the whole part failed, which has then already been retried. */
   private async sendPart(part: Item[], tag?: AttemptTag): Promise<boolean> {
     let wasResent = false;
     try {
@@ -146,6 +146,12 @@ export class BatchSender {
       return true;
     } catch (error) {
       if (!(error instanceof CoterieError)) throw error;
+      if (error.status === 413 && part.length > 1 && !wasResent) {
+        // A proxy or a node may have a lower limit, which must fail only a request that exceeds it.
+        await this.send(part.slice(0, part.length >> 1));
+        await this.send(part.slice(part.length >> 1));
+        return false;
+      }
       for (const item of part) this.store(item, item.isRead ? withOutcome(error, false) : error, wasResent);
       return false;
     }

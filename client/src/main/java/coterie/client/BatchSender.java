@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -151,13 +152,38 @@ final class BatchSender {
                 .filter(i -> !items.get(i).isRead())
                 .forEach(i -> listener.accept(i, cancelled));
         CompletableFuture<Response> sent = endWithBatch(partClient.send(request, plan));
-        CompletableFuture<List<Integer>> recorded =
-                sent.handle((response, failure) ->
-                        failure == null
-                                ? recordResults(part, response, tag)
-                                : recordFailure(part, CoterieException.of(failure)));
+        CompletableFuture<Supplier<CompletableFuture<Void>>> next =
+                sent.handle((response, failure) -> {
+                    if (failure == null && shouldHalve(part, response)) {
+                        return () -> sendHalves(part);
+                    }
+                    List<Integer> candidates =
+                            failure == null
+                                    ? recordResults(part, response, tag)
+                                    : recordFailure(part, CoterieException.of(failure));
+                    return () -> retry(candidates, tag, attempt);
+                });
+        return Cancellation.compose(next, Supplier::get);
+    }
+
+    /** A proxy or a node may have a lower limit, which must fail only a request that exceeds it. */
+    private static boolean shouldHalve(List<Integer> part, Response response) {
+        return response.status() == 413
+                && part.size() > 1
+                && !response.earlierAttemptMayHaveApplied();
+    }
+
+    private CompletableFuture<Void> sendHalves(List<Integer> part) {
+        int middle = part.size() / 2;
+        return send(part.subList(0, middle))
+                .thenCompose(ignored ->
+                        ended.isDone() ? ended : send(part.subList(middle, part.size())));
+    }
+
+    private CompletableFuture<Void> retry(
+            List<Integer> candidates, @Nullable AttemptTag tag, int attempt) {
         return Cancellation.compose(
-                Cancellation.compose(recorded, this::retriableRequests),
+                retriableRequests(candidates),
                 retries ->
                         retries.isEmpty() || attempt >= client.attempts()
                                 ? CompletableFuture.completedFuture(null)
