@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { describe, test } from "node:test";
 import { setInterval } from "node:timers/promises";
+import { promisify } from "node:util";
 import { Coterie } from "coterie-client";
 import express from "express";
 import session from "express-session";
@@ -14,6 +15,8 @@ import { CoterieStore, newer } from "./store.js";
 /** @import { Saved } from "./store.js" */
 
 const HOUR_MS = 3_600_000;
+/** Moves the expiry far enough that the store does not skip the touch. */
+const TOUCH = `maxAge=${2 * HOUR_MS}`;
 const coterie = new Coterie(process.env.COTERIE_URL?.split(",") ?? [], { timeoutMs: 60_000, attempts: 12 });
 
 /** @returns {StrongBucket<Saved>} */
@@ -91,7 +94,7 @@ async function start(t, bucket, cookie = { maxAge: HOUR_MS }) {
 }
 
 /**
- * Stops saves between their read and their write.
+ * Stops saves before their write, and after their read if they have one.
  *
  * @param {TestContext} t
  * @param {StrongBucket<Saved> | Bucket<Saved>} bucket
@@ -102,6 +105,10 @@ function pauseSaves(t, bucket) {
   /** @type {typeof update} */
   const paused = (key, change, options) => update(key, (value) => gate.pass().then(() => change(value)), options);
   t.mock.method(bucket, "update", paused);
+  const overwrite = bucket.overwrite.bind(bucket);
+  /** @type {typeof overwrite} */
+  const delayed = (...write) => gate.pass().then(() => overwrite(...write));
+  t.mock.method(bucket, "overwrite", delayed);
   return gate;
 }
 
@@ -158,11 +165,36 @@ for (const open of [strong, ordinary]) {
 
     test("parallel touches and a save all succeed", async (t) => {
       const { visit } = await start(t, open());
-      await Promise.all(["", "", "", "theme=dark", "", "", ""].map((query) => visit(query)));
+      await Promise.all([TOUCH, TOUCH, TOUCH, "theme=dark", TOUCH, TOUCH, TOUCH].map((query) => visit(query)));
       assert.deepEqual(await visit(), { user: "ann", theme: "dark" });
     });
 
-    for (const [write, query] of Object.entries({ touch: "wait=1", save: "wait=1&theme=dark" })) {
+    test("a save succeeds although a touch precedes each of its attempts", async (t) => {
+      const bucket = open();
+      const { id, visit } = await start(t, bucket);
+      const gate = pauseSaves(t, bucket);
+      const touches = t.mock.method(gate, "pass", () => bucket.touch(id, { ttl: "2h" }));
+      await visit("theme=dark");
+      assert.deepEqual(await visit(), { user: "ann", theme: "dark" });
+      assert.equal(touches.mock.callCount(), 1);
+    });
+
+    test("a touch is skipped only if it would hardly extend the session", async (t) => {
+      const bucket = open();
+      const store = new CoterieStore(bucket);
+      const { id } = await start(t, bucket);
+      const { mock } = t.mock.method(bucket, "touch", async () => true);
+      const counts = [];
+      for (const extensionMs of [0, 1000, 50_000, -1000]) {
+        const loaded = (await promisify(store.load).call(store, id)) ?? assert.fail("no session");
+        loaded.cookie.expires = new Date(Number(loaded.cookie.expires) + extensionMs);
+        await promisify(store.touch).call(store, id, loaded);
+        counts.push(mock.callCount());
+      }
+      assert.deepEqual(counts, [0, 0, 1, 2]);
+    });
+
+    for (const [write, query] of Object.entries({ touch: `wait=1&${TOUCH}`, save: "wait=1&theme=dark" })) {
       test(`the ${write} of a request that began before the logout does not undo it`, async (t) => {
         const { visit, gate } = await start(t, open());
         const slow = visit(query);
@@ -177,12 +209,12 @@ for (const open of [strong, ordinary]) {
     test("touches at the same time as the logout do not undo it", async (t) => {
       for (let round = 0; round < 5; round++) {
         const { visit } = await start(t, open());
-        await Promise.all(["", "", "logout=1", "", ""].map((query) => visit(query)));
+        await Promise.all([TOUCH, TOUCH, "logout=1", TOUCH, TOUCH].map((query) => visit(query)));
         assert.deepEqual(await visit(), {});
       }
     });
 
-    test(`a logout between the read and the write of a save ${open === strong ? "wins" : "loses"}`, async (t) => {
+    test(`a logout just before the write of a save ${open === strong ? "wins" : "loses"}`, async (t) => {
       const bucket = open();
       const { visit } = await start(t, bucket);
       const writes = pauseSaves(t, bucket);
@@ -201,9 +233,9 @@ test("failures reach the application", async (t) => {
   const { visit, errors } = await start(t, bucket);
   const failure = new Error("unavailable");
   const fail = () => Promise.reject(failure);
-  for (const method of /** @type {const} */ (["update", "touch", "delete"])) t.mock.method(bucket, method, fail);
+  for (const method of /** @type {const} */ (["overwrite", "touch", "delete"])) t.mock.method(bucket, method, fail);
   await visit("theme=dark");
-  await visit();
+  await visit(TOUCH);
   assert.deepEqual(await visit("logout=1"), { loggedOut: false });
   t.mock.method(bucket, "get", fail);
   await visit();
