@@ -218,7 +218,10 @@ groups:
           summary: "{{ $labels.instance }} has a certificate that expires within a week. 'coterie status' says how to renew it."
           runbook: docs/failures.md#troubleshooting
       - alert: CoterieBackupOld
-        expr: count without (instance) (time() - max_over_time(coterie_backup_last_timestamp_seconds[2d]) > 86400)
+        # The range also finds targets that no longer exist, and those have no 'up'.
+        expr: >-
+          count without (instance) (
+            time() - max_over_time(coterie_backup_last_timestamp_seconds[2d]) > 86400 and on (job, instance) up)
         for: 1d
         labels: {severity: ticket}
         annotations:

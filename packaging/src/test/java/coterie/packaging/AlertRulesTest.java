@@ -65,6 +65,13 @@ class AlertRulesTest {
     }
 
     @Test
+    void removedTargetNeedsNoBackup() throws Exception {
+        series.put(name(19, "coterie_backup_last_timestamp_seconds", ""), -86_401L);
+
+        assertFiring();
+    }
+
+    @Test
     void deadMemberHidesNoOtherFault() throws Exception {
         killN18();
         series.put(name(1, "coterie_peers_unreachable", ""), 2L);
