@@ -22,6 +22,12 @@
             <artifactId>core</artifactId>
             <version>0.17.0</version>
         </dependency>
+        <!-- YCSB's own version needs JAXB for hdrhistogram.fileoutput, and Java 11 has removed that. -->
+        <dependency>
+            <groupId>org.hdrhistogram</groupId>
+            <artifactId>HdrHistogram</artifactId>
+            <version>2.2.2</version>
+        </dependency>
         <dependency>
             <groupId>org.jspecify</groupId>
             <artifactId>jspecify</artifactId>

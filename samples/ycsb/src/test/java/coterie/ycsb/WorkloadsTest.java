@@ -70,6 +70,16 @@ class WorkloadsTest {
     }
 
     @Test
+    void histogramsAreWrittenToFiles() throws Exception {
+        String files = "-p hdrhistogram.fileoutput=true -p hdrhistogram.output.path=" + directory;
+
+        Run run = ycsb("a", files + "/ -p table=histograms -load");
+
+        assertEquals(Map.of("INSERT", RECORDS), run.successes());
+        assertTrue(Files.readString(directory.resolve("INSERT.hdr")).contains("HIST"));
+    }
+
+    @Test
     void aFailedIntegrityCheckFailsTheCommand() throws Exception {
         ycsb("c", "-p table=random -p dataintegrity=false -load").successes();
 
