@@ -52,7 +52,7 @@ jobs:
         with:
           node-version: 22
       # .ci/run installs SeaweedFS with it.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -66,7 +66,7 @@ jobs:
         run: |
           echo "::error title=To repeat this run::git fetch origin $GITHUB_SHA &&" \
             "git checkout $GITHUB_SHA && .ci/run $ARGUMENTS"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: failure()
         with:
           name: test reports ${{ matrix.arguments }} (attempt ${{ github.run_attempt }})

@@ -31,7 +31,7 @@ jobs:
           node-version: 22
       - run: sudo apt-get -q update && sudo apt-get -q -y install python3-build python3-setuptools python3-wheel
       - run: packaging/release.sh "${GITHUB_REF_NAME#v}"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: coterie-${{ github.ref_name }}
           path: target/release/*/*
