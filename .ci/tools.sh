@@ -28,7 +28,7 @@ if [[ ${1:-} == hosts ]]; then
         install mmdebstrap debian-archive-keyring iproute2 procps
     return
 fi
-# This part builds its checker with Go, which downloads Porcupine unless PORCUPINE_SOURCES names a copy.
+# This part builds its checker with Go, which downloads the Porcupine module.
 if [[ ${1:-} == porcupine ]]; then
     command -v go >/dev/null && command -v python3 >/dev/null || install golang-go python3
     return
