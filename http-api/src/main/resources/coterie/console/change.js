@@ -29,15 +29,25 @@ function weightAndZoneOperation(member) {
 
 /** @param {Member} member @param {"leave" | "remove"} kind @returns {RingOperation} */
 function leaveOrRemoveOperation(member, kind) {
-  const forceCheckbox = h("input", { type: "checkbox" });
+  const fewerCheckbox = h("input", { type: "checkbox" });
+  const blockedCheckbox = h("input", { type: "checkbox" });
   return {
     title: kind === "leave" ? `Let ${member.id} leave` : `Remove ${member.id}`,
     explanation:
       kind === "leave"
         ? "The member hands over its data, and its process exits. Its id cannot be reused."
         : "The member is removed permanently, and the others rebuild its replicas. Data that only this member stores is lost.",
-    fields: [field("Proceed even if fewer members remain than a bucket has replicas", forceCheckbox)],
-    request: () => ({ method: "POST", path: `${memberPath(member)}/${kind}`, force: forceCheckbox.checked }),
+    fields: [
+      field("Proceed even if fewer members remain than a bucket has replicas (--allow-fewer-replicas)", fewerCheckbox),
+      ...(kind === "remove"
+        ? [field("Begin even if it must wait for another unreachable member (--allow-blocked)", blockedCheckbox)]
+        : []),
+    ],
+    request: () => ({
+      method: "POST",
+      path: `${memberPath(member)}/${kind}`,
+      overrides: { allowFewerReplicas: fewerCheckbox.checked, allowBlocked: blockedCheckbox.checked },
+    }),
   };
 }
 
@@ -60,7 +70,7 @@ function replaceOperation(member, cluster) {
       method: "POST",
       path: `${memberPath(member)}/replace`,
       body: { by: standbySelect.value },
-      force: forceCheckbox.checked,
+      overrides: { force: forceCheckbox.checked },
     }),
   };
 }

@@ -9,8 +9,8 @@ import { formatBytes, formatCount, memberLabel, compareNames } from "./words.js"
  * @property {string} title
  * @property {string} explanation
  * @property {HTMLElement[]} fields
- * @property {() => {method: string, path: string, body?: object, force?: boolean}} request builds the request from
- *   the current values of the fields
+ * @property {() => {method: string, path: string, body?: object, overrides?: Record<string, boolean>}} request builds
+ *   the request from the current values of the fields
  */
 
 /** @param {Plan} plan */
@@ -33,25 +33,35 @@ function movesSummary(plan) {
   ];
 }
 
+/** @param {Plan} plan */
+function lossSummary({ loss }) {
+  if (!loss) return null;
+  const buckets = [...loss.buckets, ...(loss.defaultBuckets ? ["all without properties"] : [])].join(", ");
+  return buckets
+    ? h("p", { class: "warn" }, `Buckets that will lose keys with N up to ${loss.maxN}: ${buckets}.`)
+    : h("p", {}, `No bucket will lose keys, unless they were written with N up to ${loss.maxN}.`);
+}
+
 /** @param {RingOperation} operation @param {() => void} onStarted */
 export function openPlanDialog(operation, onStarted) {
   const messages = h("div", { role: "alert" });
   const planPanel = h("div", { role: "status" });
   const submitButton = h("button", { class: "primary" });
   /** @type {?string} */
-  let displayedMovesJson = null;
+  let displayedPlanJson = null;
 
   /** @param {boolean} dryRun @returns {Promise<Plan>} */
   function sendRequest(dryRun) {
-    const { method, path, body, force } = operation.request();
-    return fetchJson(`${path}?dryRun=${dryRun}${force ? "&force=true" : ""}`, {
+    const { method, path, body, overrides = {} } = operation.request();
+    const query = Object.keys(overrides).map((name) => (overrides[name] ? `&${name}=true` : ""));
+    return fetchJson(`${path}?dryRun=${dryRun}${query.join("")}`, {
       method,
       body: body && JSON.stringify(body),
     });
   }
 
   function resetPlan() {
-    displayedMovesJson = null;
+    displayedPlanJson = null;
     show(planPanel);
     show(submitButton, "Show the plan");
   }
@@ -61,7 +71,8 @@ export function openPlanDialog(operation, onStarted) {
     const requestJson = JSON.stringify(operation.request());
     const plan = await sendRequest(true);
     if (requestJson !== JSON.stringify(operation.request()) || !dialog.open) return;
-    if (displayedMovesJson === JSON.stringify(plan.moves)) {
+    const planJson = JSON.stringify([plan.moves, plan.loss]);
+    if (displayedPlanJson === planJson) {
       await sendRequest(false);
       dialog.close();
       onStarted();
@@ -69,11 +80,12 @@ export function openPlanDialog(operation, onStarted) {
     }
     show(
       planPanel,
-      displayedMovesJson !== null && h("p", { class: "warn" }, "The ring has changed, so the plan has changed too."),
+      displayedPlanJson !== null && h("p", { class: "warn" }, "The ring has changed, so the plan has changed too."),
+      lossSummary(plan),
       movesSummary(plan),
     );
     show(submitButton, "Begin the change");
-    displayedMovesJson = JSON.stringify(plan.moves);
+    displayedPlanJson = planJson;
   }
 
   /** @type {HTMLDialogElement} */

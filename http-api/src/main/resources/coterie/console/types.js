@@ -12,6 +12,7 @@
  * @typedef {{epoch: number, partitions: {id: number, preferenceList: string[], writesAlso?: string[]}[]}} Ring
  * @typedef {{partition: number, primaries: string[], fallbacks: string[]}} PreferenceList
  * @typedef {{partitionsMoved?: number, copies?: number, estimatedBytes?: ?number,
+ *   loss?: {maxN: number, buckets: string[], defaultBuckets: boolean},
  *   moves: {partition: number, from: string, to: string}[]}} Plan
  * @typedef {"safe" | "unknown" | "degraded" | "at-risk"} Verdict
  * @typedef {{round: number, running: boolean, exchangesDone: number, exchangesTotal: number,

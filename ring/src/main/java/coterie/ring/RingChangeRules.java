@@ -9,10 +9,13 @@ import org.jspecify.annotations.Nullable;
 /** Validates a requested ring change against the current membership. */
 final class RingChangeRules {
 
-    private static final String FORCE_ADVICE = "use force to proceed";
+    /** The option that only sets a change's force flag. A removal's own force does more. */
+    private static final String OPTION = "--allow-fewer-replicas (allowFewerReplicas=true)";
 
-    /** A weight change has no force option, so the operator must use leave instead. */
-    private static final String LEAVE_ADVICE = "use leave with force to proceed";
+    private static final String FORCE_ADVICE = "use " + OPTION + " to proceed";
+
+    /** A weight change has no such option, so the operator must use leave instead. */
+    private static final String LEAVE_ADVICE = "use leave with " + OPTION + " to proceed";
 
     private final Membership membership;
     private final int largestN;

@@ -1,5 +1,6 @@
 package coterie.cli.admin;
 
+import java.util.List;
 import coterie.cli.api.ApiClient;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -17,6 +18,6 @@ public final class CancelCommand extends RingChangeCommand {
 
     @Override
     ChangeRequest changeRequest(ApiClient api) {
-        return new ChangeRequest("POST", "/v1/cluster/cancel", false, Map.of());
+        return new ChangeRequest("POST", "/v1/cluster/cancel", List.of(), Map.of());
     }
 }

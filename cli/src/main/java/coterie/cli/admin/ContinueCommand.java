@@ -32,6 +32,6 @@ public final class ContinueCommand extends RingChangeCommand {
 
     @Override
     ChangeRequest changeRequest(ApiClient api) {
-        return new ChangeRequest("POST", "/v1/cluster/continue", false, Map.of());
+        return new ChangeRequest("POST", "/v1/cluster/continue", List.of(), Map.of());
     }
 }

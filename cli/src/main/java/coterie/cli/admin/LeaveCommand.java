@@ -1,5 +1,6 @@
 package coterie.cli.admin;
 
+import java.util.List;
 import coterie.cli.api.ApiClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,12 +19,12 @@ public final class LeaveCommand extends MemberChangeCommand {
     @Mixin private final MemberSelection members = new MemberSelection();
 
     @Option(
-            names = "--force",
+            names = {"--allow-fewer-replicas", "--force"},
             description = "proceed even if fewer members remain than a bucket has replicas")
     private boolean force;
 
     @Override
     ChangeRequest changeRequest(ApiClient api) {
-        return ChangeRequest.post(members.resolve(api), "leave", force);
+        return ChangeRequest.post(members.resolve(api), "leave", force ? List.of("force") : List.of());
     }
 }

@@ -1,5 +1,7 @@
 package coterie.cli.admin;
 
+import java.util.ArrayList;
+import java.util.List;
 import coterie.cli.api.ApiClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -19,14 +21,32 @@ public final class RemoveCommand extends MemberChangeCommand {
     @Mixin private final MemberSelection members = new MemberSelection();
 
     @Option(
+            names = "--allow-fewer-replicas",
+            description = "proceed even if fewer members remain than a bucket has replicas")
+    private boolean allowsFewerReplicas;
+
+    @Option(
+            names = "--allow-blocked",
+            description = "begin even if the removal must wait for another unreachable member")
+    private boolean allowsBlocked;
+
+    @Option(
             names = "--force",
-            description =
-                    "proceed even if the member is reachable, or fewer members remain than a bucket"
-                            + " has replicas")
+            description = "remove even a reachable member; implies both --allow options")
     private boolean force;
 
     @Override
     ChangeRequest changeRequest(ApiClient api) {
-        return ChangeRequest.post(members.resolve(api), "remove", force);
+        List<String> overrides = new ArrayList<>();
+        if (allowsFewerReplicas) {
+            overrides.add("allowFewerReplicas");
+        }
+        if (allowsBlocked) {
+            overrides.add("allowBlocked");
+        }
+        if (force) {
+            overrides.add("force");
+        }
+        return ChangeRequest.post(members.resolve(api), "remove", overrides);
     }
 }

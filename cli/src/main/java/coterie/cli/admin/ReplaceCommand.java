@@ -1,5 +1,6 @@
 package coterie.cli.admin;
 
+import java.util.List;
 import coterie.cli.api.ApiClient;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -36,6 +37,6 @@ public final class ReplaceCommand extends MemberChangeCommand {
     @Override
     ChangeRequest changeRequest(ApiClient api) {
         return new ChangeRequest(
-                "POST", ChangeRequest.path(id) + "/replace", force, Map.of("by", standbyId));
+                "POST", ChangeRequest.path(id) + "/replace", force ? List.of("force") : List.of(), Map.of("by", standbyId));
     }
 }

@@ -43,14 +43,14 @@ public abstract class RingChangeCommand implements Subcommand {
      * The HTTP request for a ring change.
      *
      * @param path the path without a query
-     * @param force whether to force the change
+     * @param overrides the query parameters that overrule safeguards, such as {@code force}
      * @param body the fields of the JSON body, or empty for no body
      */
     public record ChangeRequest(
-            String method, String path, boolean force, Map<String, Object> body) {
+            String method, String path, List<String> overrides, Map<String, Object> body) {
 
-        static ChangeRequest post(String member, String action, boolean force) {
-            return new ChangeRequest("POST", path(member) + "/" + action, force, Map.of());
+        static ChangeRequest post(String member, String action, List<String> overrides) {
+            return new ChangeRequest("POST", path(member) + "/" + action, overrides, Map.of());
         }
 
         public static String path(String member) {
@@ -84,9 +84,7 @@ public abstract class RingChangeCommand implements Subcommand {
     private ApiClient.ApiResponse send(ApiClient api, ChangeRequest change) throws IOException {
         StringBuilder target = new StringBuilder(change.path());
         target.append("?dryRun=").append(dryRun);
-        if (change.force()) {
-            target.append("&force=true");
-        }
+        change.overrides().forEach(name -> target.append("&").append(name).append("=true"));
         if (!without().isEmpty()) {
             target.append("&without=")
                     .append(KeyParameters.percentEncode(String.join(",", without())));

@@ -1,5 +1,6 @@
 package coterie.cli.admin;
 
+import java.util.List;
 import coterie.cli.api.ApiClient;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -51,6 +52,6 @@ public final class SetCommand extends MemberChangeCommand {
         if (zone != null) {
             body.put("zone", zone);
         }
-        return new ChangeRequest("PATCH", ChangeRequest.path(members.resolve(api)), false, body);
+        return new ChangeRequest("PATCH", ChangeRequest.path(members.resolve(api)), List.of(), body);
     }
 }

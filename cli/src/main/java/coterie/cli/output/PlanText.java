@@ -37,6 +37,10 @@ public final class PlanText {
                                             ? "of unknown size"
                                             : "about " + formatBytes(bytes)));
         }
+        PlanDocument.Loss loss = plan.loss();
+        if (loss != null) {
+            lines.add(describeLoss(loss));
+        }
         if (isDryRun && !plan.moves().isEmpty()) {
             new TextTable<>(plan.moves())
                     .column("PARTITION", PlanDocument.Move::partition)
@@ -46,6 +50,17 @@ public final class PlanText {
                     .forEach(lines::add);
         }
         return lines;
+    }
+
+    private static String describeLoss(PlanDocument.Loss loss) {
+        List<String> buckets = new ArrayList<>(loss.buckets());
+        if (loss.defaultBuckets()) {
+            buckets.add("all without properties");
+        }
+        return buckets.isEmpty()
+                ? "no bucket will lose keys, unless they were written with N up to " + loss.maxN()
+                : "buckets that will lose keys with N up to %s: %s"
+                        .formatted(loss.maxN(), String.join(", ", buckets));
     }
 
     /** Describes the requested change, such as {@code replace n2 by n5}. */

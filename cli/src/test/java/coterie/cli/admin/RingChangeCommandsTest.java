@@ -36,6 +36,7 @@ class RingChangeCommandsTest {
     private final List<String> requests = new ArrayList<>();
     private final Deque<String> clusterDocuments = new ArrayDeque<>();
     private final HttpServer node = node();
+    private String plan = PLAN;
 
     private HttpServer node() {
         try {
@@ -70,7 +71,7 @@ class RingChangeCommandsTest {
                                 : clusterDocuments.getFirst()
                         : rejected
                                 ? "{\"type\":\"urn:coterie:problem:not-found\",\"detail\":\"n9 is unknown\"}"
-                                : PLAN;
+                                : plan;
         byte[] bytes = responseBody.getBytes(StandardCharsets.UTF_8);
         exchange.sendResponseHeaders(rejected ? 404 : isRead ? 200 : 202, bytes.length);
         exchange.getResponseBody().write(bytes);
@@ -89,6 +90,9 @@ class RingChangeCommandsTest {
         run("leave", "n2");
         run("leave", "n2", "--force", "--dry-run");
         run("remove", "n2", "--force");
+        run("remove", "n2", "--allow-fewer-replicas");
+        run("remove", "n2", "--allow-blocked");
+        run("leave", "n2", "--allow-fewer-replicas");
         run("replace", "n2", "--by", "n5");
         run("set", "n2", "--weight", "2", "--zone", "b");
         run("cancel");
@@ -97,9 +101,25 @@ class RingChangeCommandsTest {
                         "POST /v1/cluster/members/n2/leave?dryRun=false ",
                         "POST /v1/cluster/members/n2/leave?dryRun=true&force=true ",
                         "POST /v1/cluster/members/n2/remove?dryRun=false&force=true ",
+                        "POST /v1/cluster/members/n2/remove?dryRun=false&allowFewerReplicas=true ",
+                        "POST /v1/cluster/members/n2/remove?dryRun=false&allowBlocked=true ",
+                        "POST /v1/cluster/members/n2/leave?dryRun=false&force=true ",
                         "POST /v1/cluster/members/n2/replace?dryRun=false {\"by\":\"n5\"}",
                         "PATCH /v1/cluster/members/n2?dryRun=false {\"weight\":2,\"zone\":\"b\"}",
                         "POST /v1/cluster/cancel?dryRun=false ");
+    }
+
+    @Test
+    void planNamesTheBucketsThatLoseKeys() {
+        assertThat(outputWithLoss("{'maxN':1,'buckets':[],'defaultBuckets':false}"))
+                .contains("no bucket will lose keys, unless they were written with N up to 1\n");
+        assertThat(outputWithLoss("{'maxN':3,'buckets':['a','b'],'defaultBuckets':true}"))
+                .contains("will lose keys with N up to 3: a, b, all without properties");
+    }
+
+    private String outputWithLoss(String loss) {
+        plan = PLAN.replace("\"moves\"", "\"loss\":" + loss.replace('\'', '"') + ",\"moves\"");
+        return run("remove", "n2").assertSuccess();
     }
 
     @Test

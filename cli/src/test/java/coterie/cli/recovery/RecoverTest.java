@@ -135,8 +135,8 @@ class RecoverTest {
         await(
                 "n3 is reported as unreachable",
                 () -> !document(1, "/v1/cluster").at("/members/2/reachable").asBoolean());
-        assertThat(CliResult.run("remove", "n3", "--url", cluster.urls().getFirst()).status())
-                .isZero();
+        CliResult.run("remove", "n3", "--allow-blocked", "--url", cluster.urls().getFirst())
+                .assertSuccess();
 
         cluster.start(id(4));
         awaitReplicaCount(4, 4);

@@ -47,6 +47,8 @@ public final class MemberRoutes {
     public static final int MAX_BODY_BYTES = 4_096;
 
     private static final String PREFIX = "/v1/cluster/members/";
+    private static final String ALLOW_FEWER_REPLICAS = "allowFewerReplicas";
+    private static final String ALLOW_BLOCKED = "allowBlocked";
 
     private final ClusterView cluster;
     private final MetadataProposer proposer;
@@ -73,16 +75,25 @@ public final class MemberRoutes {
     /**
      * The options common to all ring change requests.
      *
+     * @param force overrides every safeguard, and so implies the two narrower options
      * @param without the members not to wait for
      */
     private record ChangeOptions(
-            boolean force, boolean dryRun, Set<NodeId> without, long timeoutNanos) {
+            boolean force,
+            boolean allowsFewerReplicas,
+            boolean allowsBlocked,
+            boolean dryRun,
+            Set<NodeId> without,
+            long timeoutNanos) {
 
         static ChangeOptions of(
                 HttpExchange exchange, RequestTarget target, Set<String> allowedParameters) {
             Map<String, byte[]> parameters = target.parseAllowedParameters(allowedParameters);
+            boolean force = flag(parameters, "force");
             return new ChangeOptions(
-                    flag(parameters, "force"),
+                    force,
+                    flag(parameters, ALLOW_FEWER_REPLICAS) || force,
+                    flag(parameters, ALLOW_BLOCKED) || force,
                     flag(parameters, "dryRun"),
                     members(parameters.get("without")),
                     HeaderValues.timeoutNanos(exchange.headers()));
@@ -114,7 +125,7 @@ public final class MemberRoutes {
     /** The change requested for the member named in the path. */
     @FunctionalInterface
     private interface MemberChange {
-        RingChange of(NodeId id, byte[] body, boolean force);
+        RingChange of(NodeId id, byte[] body, ChangeOptions options);
     }
 
     /** Makes a member hand over its partitions and leave the cluster. */
@@ -122,9 +133,10 @@ public final class MemberRoutes {
         changeMembers(
                 exchange,
                 target,
-                (id, body, force) -> {
+                Set.of("force", ALLOW_FEWER_REPLICAS, "dryRun", "without"),
+                (id, body, options) -> {
                     rejectBody(body, "leave");
-                    return new RingChange.Leave(id, force);
+                    return new RingChange.Leave(id, options.allowsFewerReplicas());
                 });
     }
 
@@ -133,10 +145,11 @@ public final class MemberRoutes {
         changeMembers(
                 exchange,
                 target,
-                (id, body, force) -> {
+                Set.of("force", ALLOW_FEWER_REPLICAS, ALLOW_BLOCKED, "dryRun", "without"),
+                (id, body, options) -> {
                     rejectBody(body, "remove");
-                    rejectIfReachable(id, force);
-                    return new RingChange.Remove(id, force);
+                    rejectIfReachable(id, options.force());
+                    return new RingChange.Remove(id, options.allowsFewerReplicas());
                 });
     }
 
@@ -146,14 +159,15 @@ public final class MemberRoutes {
         changeMembers(
                 exchange,
                 target,
-                (id, body, force) -> replacement(id, Json.parseObject(body), force));
+                Set.of("force", "dryRun", "without"),
+(id, body, options) -> replacement(id, Json.parseObject(body), options.force()));
     }
 
     private void changeMembers(
-            HttpExchange exchange, RequestTarget target, MemberChange memberChange) {
+            HttpExchange exchange, RequestTarget target, Set<String> allowedParameters, MemberChange memberChange) {
         List<NodeId> ids = parseMemberIds(target.path(), target.path().lastIndexOf('/'));
         ChangeOptions options =
-                ChangeOptions.of(exchange, target, Set.of("force", "dryRun", "without"));
+                ChangeOptions.of(exchange, target, allowedParameters);
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,
@@ -161,12 +175,57 @@ public final class MemberRoutes {
                     RingChange change =
                             RingChange.of(
                                     ids.stream()
-                                            .map(id -> memberChange.of(id, body, options.force()))
+                                            .map(id -> memberChange.of(id, body, options))
                                             .toList());
                     requireMultiMemberSupport(
                             ids, change.treatsDepartingAsDead() ? ids : List.of());
-                    beginChange(exchange, new Command.Begin(change, null), _ -> change, options);
+                    Command command = new Command.Begin(change, null);
+                    Runnable begin = () -> beginChange(exchange, command, _ -> change, options);
+                    if (change.parts().getFirst() instanceof RingChange.Remove
+                            && !options.allowsBlocked()) {
+                        ClusterMetadata before = cluster.metadata();
+                        tryLocally(
+                                exchange,
+                                () -> before.apply(command),
+                                result -> {
+                                    rejectIfBlocked(result, options.without());
+                                    begin.run();
+                                });
+                    } else {
+                        begin.run();
+                    }
                 });
+    }
+
+    /**
+     * Rejects a removal that would wait for an unreachable member. If that member is dead too, its
+     * own removal could not begin until this one is cancelled.
+     */
+    private void rejectIfBlocked(CommandResult begun, Set<NodeId> without) {
+        PendingRingChange pending = begun.state().membership().pendingChange();
+        if (begun.rejection() != null || pending == null) {
+            return;
+        }
+        StepProgress step = StepProgress.initial(begun.state(), pending);
+        List<NodeId> blockers =
+                step.dependencies().keySet().stream()
+                        .filter(member -> !cluster.isReachable(member) && !without.contains(member))
+                        .toList();
+        if (blockers.isEmpty()) {
+            return;
+        }
+        String names = String.join(",", blockers.stream().map(NodeId::value).toList());
+        String skipAdvice =
+                step.optionalMembers().containsAll(blockers)
+                        ? "use --without " + names + " to skip them, "
+                        : "";
+        throw new RequestRejectedException(
+                Problem.of(
+                        ProblemCode.CONFLICT,
+                        ("the removal would wait for %s, which this node cannot reach; start those"
+                                        + " members, remove them in the same change, %sor use"
+                                        + " --allow-blocked (allowBlocked=true) to begin anyway")
+                                .formatted(names, skipAdvice)));
     }
 
     /** Changes a member's weight or zone. An omitted attribute keeps its value. */

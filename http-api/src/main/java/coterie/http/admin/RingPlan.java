@@ -1,5 +1,10 @@
 package coterie.http.admin;
 
+import coterie.ring.Replicas;
+import java.util.function.Predicate;
+import java.util.Map;
+import java.util.Collections;
+import java.util.ArrayList;
 import coterie.http.document.ChangeDocument;
 import coterie.http.document.PlanDocument;
 import coterie.http.edge.Json;
@@ -60,7 +65,36 @@ final class RingPlan {
                         rebalancePlan.minMovedPartitions(),
                         transferCount,
                         estimateBytes(transferCount, from, n, self, storage)),
+                change.treatsDepartingAsDead() ? loss(change.departingMembers(), from, after) : null,
                 rebalancePlan.transfers().stream().map(RingPlan::move).toList());
+    }
+
+    /** A damaged replica does not count, because it may lack any key. */
+    private static PlanDocument.@Nullable Loss loss(
+            List<NodeId> dead, Ring ring, ClusterMetadata metadata) {
+        int maxN = 0;
+        for (PartitionId partition : ring.partitioner().all()) {
+            Predicate<NodeId> isGone =
+                    node ->
+                            dead.contains(node)
+                                    || metadata.losses().damagedOn(node).contains(partition);
+            for (int n = maxN + 1; n <= Replicas.MAX_COUNT; n++) {
+                List<NodeId> replicas = ring.replicas(partition).nodes(n);
+                if (replicas.stream().allMatch(isGone) && !Collections.disjoint(replicas, dead)) {
+                    maxN = n;
+                }
+            }
+        }
+        if (maxN == 0) {
+            return null;
+        }
+        List<String> buckets = new ArrayList<>();
+        for (Map.Entry<String, BucketProperties> bucket : metadata.buckets().entrySet()) {
+            if (bucket.getValue().lowestN() <= maxN) {
+                buckets.add(bucket.getKey());
+            }
+        }
+        return new PlanDocument.Loss(maxN, buckets, metadata.defaults().n() <= maxN);
     }
 
     /** A cancellation moves nothing, because the previous owners still have their partitions. */
@@ -69,7 +103,7 @@ final class RingPlan {
         ChangeDocument change = cancelled == null ? null : ChangeDocument.of(cancelled.change());
         Membership membership = after.membership();
         return new PlanDocument(
-                membership.epoch().value(), change, step(membership), true, null, List.of());
+                membership.epoch().value(), change, step(membership), true, null, null, List.of());
     }
 
     private static PlanDocument.Move move(Transfer transfer) {

@@ -1,5 +1,6 @@
 package coterie.http.document;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param change null in a cancellation if the node had not yet learned of the cancelled change
  * @param cost null in a cancellation
+ * @param loss null if every key keeps a replica
  */
 public record PlanDocument(
         long epoch,
@@ -16,6 +18,7 @@ public record PlanDocument(
         String step,
         boolean cancelled,
         @JsonUnwrapped @Nullable Cost cost,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Loss loss,
         List<Move> moves) {
 
     public record Cost(
@@ -24,6 +27,15 @@ public record PlanDocument(
             int partitionsMovedAtLeast,
             int copies,
             @Nullable Long estimatedBytes) {}
+
+    /**
+     * The keys of which only abandoned members have a replica.
+     *
+     * @param maxN the largest N of such a key, which a request may also have chosen in any bucket
+     * @param buckets the buckets with properties whose own n is affected
+     * @param defaultBuckets whether the buckets without properties are affected too
+     */
+    public record Loss(int maxN, List<String> buckets, boolean defaultBuckets) {}
 
     public record Move(int partition, String from, String to) {}
 

@@ -156,6 +156,89 @@ class MemberRoutesTest {
     }
 
     @Test
+    void optionThatAllowsFewerReplicasDoesNotRemoveAReachableMember() {
+        try (ApiServer three = new ApiServer(3)) {
+            String allowed = "/remove?allowFewerReplicas=true";
+            RawClient.Response rejection = three.request("POST", N3_PATH + "/remove");
+            assertProblem(rejection, 409, "conflict", "--allow-fewer-replicas");
+            assertThat(rejection.text()).doesNotContain("force");
+
+            assertProblem(
+                    three.request("POST", N2_PATH + allowed), 409, "conflict", "n2 is reachable");
+            String leave = N2_PATH + "/leave?allowFewerReplicas=true&dryRun=true";
+            assertThat(three.request("POST", leave).status()).isEqualTo(200);
+            assertThat(three.request("POST", N3_PATH + allowed).status()).isEqualTo(202);
+        }
+    }
+
+    @Test
+    void removalThatAnotherUnreachableMemberWouldBlockDoesNotBegin() {
+        try (ApiServer five = new ApiServer(5)) {
+            five.store.unreachableMembers = List.of(new NodeId("n2"), new NodeId("n3"));
+            String removal = N2_PATH + "/remove";
+
+            for (String query : List.of("", "?dryRun=true", "?allowFewerReplicas=true")) {
+                RawClient.Response rejection = five.request("POST", removal + query);
+                assertProblem(rejection, 409, "conflict", "wait for n3", "--allow-blocked");
+                assertThat(rejection.text()).doesNotContain("force", "--without");
+            }
+
+            assertThat(five.request("GET", "/v1/cluster").json().get("epoch").asLong()).isOne();
+            assertThat(five.request("POST", N2_PATH + ",n3/remove?dryRun=true").status())
+                    .isEqualTo(200);
+            assertProblem(
+                    five.request("POST", "/v1/cluster/members/n4/remove?allowBlocked=true"),
+                    409,
+                    "conflict",
+                    "n4 is reachable");
+            assertThat(five.request("POST", removal + "?allowBlocked=true").status())
+                    .isEqualTo(202);
+        }
+    }
+
+    @Test
+    void blockedRemovalNamesTheMembersThatItCanBeginWithout() {
+        try (ApiServer large = new ApiServer(8)) {
+            large.store.commit(new Command.Upgrade(ClusterVersion.LATEST, Epoch.FIRST));
+            String removal = removalUnrelatedToN3(large).replace("?force=true", "");
+            large.store.unreachableMembers =
+ List.of(new NodeId("n3"), new NodeId(removal.split("/")[4]));
+
+            assertProblem(large.request("POST", removal), 409, "conflict", "--without n3");
+            assertThat(large.request("POST", removal + "?without=n3").status()).isEqualTo(202);
+        }
+    }
+
+    @Test
+    void unreachableStandbyDoesNotBlockARemoval() {
+        join(api, "n5", 0);
+        api.store.unreachableMembers = List.of(new NodeId("n3"), new NodeId("n5"));
+
+        assertThat(post(N3_PATH + "/remove").status()).isEqualTo(202);
+    }
+
+    @Test
+    void planNamesTheBucketsThatLoseKeys() {
+        api.send("PUT", "/v1/buckets/one", "{\"n\":1}");
+        api.send("PUT", "/v1/buckets/two", "{\"n\":2}");
+        // Its keys may still have the default n.
+        api.send("PUT", "/v1/buckets/raised", "{\"n\":4}");
+        join(api, "n5", 0);
+        String preview = "/remove?force=true&dryRun=true";
+
+        assertThat(post(N3_PATH + preview).json().get("loss"))
+                .hasToString("{\"maxN\":1,\"buckets\":[\"one\"],\"defaultBuckets\":false}");
+        assertThat(post(N2_PATH + ",n3,n4" + preview).json().get("loss"))
+                .hasToString(
+                        "{\"maxN\":3,\"buckets\":[\"one\",\"raised\",\"two\"],\"defaultBuckets\":true}");
+        String replacement = N3_PATH + "/replace?dryRun=true";
+        assertThat(api.send("POST", replacement, "{\"by\":\"n5\"}").json().at("/loss/buckets"))
+                .hasToString("[\"one\"]");
+        assertThat(post("/v1/cluster/members/n5" + preview).json().has("loss")).isFalse();
+        assertThat(post(N2_PATH + "/leave?force=true").json().has("loss")).isFalse();
+    }
+
+    @Test
     void onlyStandbyCanReplaceMember() {
         join(api, "n5", 0);
         assertThat(cluster().at("/members/4/state").asText()).isEqualTo("standby");
@@ -314,9 +397,9 @@ class MemberRoutesTest {
         assertProblem(post("/v1/cluster/cancel"), 409, "conflict", "no ring change");
         completeForcedLeave(N2_PATH);
         // Three members remain, and the default N is 3.
-        assertProblem(post(N3_PATH + "/remove"), 409, "conflict", "force");
+        assertProblem(post(N3_PATH + "/remove"), 409, "conflict", "--allow-fewer-replicas");
         assertProblem(
-                api.send("PATCH", N3_PATH, "{\"weight\":0}"), 409, "conflict", "leave with force");
+                api.send("PATCH", N3_PATH, "{\"weight\":0}"), 409, "conflict", "leave with --allow-fewer-replicas");
         completeForcedLeave(N3_PATH);
         completeForcedLeave("/v1/cluster/members/n4");
         assertProblem(

@@ -140,6 +140,7 @@ class DisasterDrillTest {
     }
 
     private void removeHome() throws IOException {
+        await("east is reachable", () -> status(EAST).contains("3 of 3"));
         run(EAST, documented("regions.md", "remove --region home"));
         await("the loss is reported", () -> status(EAST).contains("too few replicas"));
         run(

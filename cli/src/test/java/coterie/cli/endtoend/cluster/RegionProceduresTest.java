@@ -205,6 +205,7 @@ class RegionProceduresTest {
                         .mapToObj(node -> cluster.join(node, EAST, "--region", "east"))
                         .toList();
         survivors.forEach(node -> assertThat(node.nextLine()).startsWith("ready "));
+        await("east is reachable", () -> run(EAST, "status").out().contains("3 of 3"));
         runFromManual(EAST, "remove --region home");
         await("the loss is reported", () -> run(EAST, "status").out().contains("too few replicas"));
         run(EAST, "accept-loss --epoch " + cluster.client(EAST).status().epoch()).assertSuccess();

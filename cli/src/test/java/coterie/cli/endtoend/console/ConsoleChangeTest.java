@@ -1,5 +1,6 @@
 package coterie.cli.endtoend.console;
 
+import static coterie.cli.testkit.PartitionableCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.Browser;
@@ -60,6 +61,35 @@ class ConsoleChangeTest {
                         .isEqualTo("tea");
             }
             assertThat(browser.consoleErrors()).isEmpty();
+        }
+    }
+
+    @Test
+    void allowingFewerMembersDoesNotRemoveAMemberThatHasReturned(@TempDir Path directory)
+            throws Exception {
+        try (Browser browser = new Browser();
+                EmbeddedCluster cluster = new EmbeddedCluster(directory, 3, new SettingSources())) {
+            cluster.run(0, "bucket", "cache", "--n", "1").assertSuccess();
+            browser.open(cluster.url(0));
+            browser.press("Change");
+            cluster.kill(2);
+            browser.awaitText("n3 active, unreachable");
+            browser.press("Remove n3");
+            browser.press("Show the plan");
+            browser.awaitText("use --allow-fewer-replicas");
+            browser.press(
+                    "Proceed even if fewer members remain than a bucket has replicas"
+                            + " (--allow-fewer-replicas)");
+            browser.press("Show the plan");
+            browser.awaitText("Buckets that will lose keys with N up to 1: cache");
+
+            cluster.start(2);
+            await(
+                    "n3 is reachable",
+                    () -> cluster.api(0).getJson("/v1/cluster").at("/members/2/reachable").asBoolean());
+            browser.press("Begin the change");
+
+            browser.awaitText("n3 is reachable: use leave");
         }
     }
 
