@@ -55,9 +55,7 @@ public final class AdmissionControl {
      * loop.
      */
     void admit(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
-        LoadShedder shedder =
-                shedders.computeIfAbsent(
-                        exchange.eventLoop(), loop -> LoadShedder.of(loop, nanoClock));
+        LoadShedder shedder = shedderOf(exchange);
         Runnable shed =
                 () -> {
                     meter.recordShed();
@@ -70,6 +68,24 @@ public final class AdmissionControl {
         } else {
             shedder.admit(timeoutNanos, onAdmitted, shed);
         }
+    }
+
+    /** Starts a read of a request that counts as a watcher, or rejects it as overloaded. */
+    public void admitWatch(HttpExchange exchange, long timeoutNanos, LongConsumer onAdmitted) {
+        shedderOf(exchange)
+                .admitWatch(
+                        exchange.watchersOnNode(),
+                        timeoutNanos,
+                        remainingNanos -> start(exchange, null, onAdmitted, remainingNanos),
+                        () -> {
+                            meter.recordShed();
+                            exchange.sendProblem(Problem.overloaded());
+                        });
+    }
+
+    private LoadShedder shedderOf(HttpExchange exchange) {
+        return shedders.computeIfAbsent(
+                exchange.eventLoop(), loop -> LoadShedder.of(loop, nanoClock));
     }
 
     private static void start(

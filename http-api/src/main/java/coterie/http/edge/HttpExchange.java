@@ -210,6 +210,10 @@ public final class HttpExchange implements Completable<Void> {
         response.closeHandler(_ -> abandon());
     }
 
+    long watchersOnNode() {
+        return sender.quotas().watchers().usedOnNode();
+    }
+
     /**
      * Resumes a paused request. Its body is delivered only after the task has run, so the task can
      * install a reader.

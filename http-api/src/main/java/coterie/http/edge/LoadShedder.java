@@ -19,6 +19,9 @@ import java.util.function.LongSupplier;
  * are rejected before any work is done for them. A lightly loaded loop iterates quickly, so no
  * request waits there, however slow the replicas are.
  *
+ * <p>One change can wake thousands of watches. They wait in a queue of their own, which takes turns
+ * with the other, so that they neither are shed for their number nor displace other requests.
+ *
  * <p>Confined to its event loop.
  */
 final class LoadShedder {
@@ -39,6 +42,7 @@ final class LoadShedder {
     private final Executor nextIteration;
     private final LongSupplier nanoClock;
     private final Queue<WaitingRequest> waiting = new ArrayDeque<>();
+    private final Queue<WaitingRequest> waitingWatches = new ArrayDeque<>();
     private int startedCount;
     private boolean isResetScheduled;
 
@@ -76,25 +80,48 @@ final class LoadShedder {
      * @param onAdmitted receives the remaining timeout
      */
     void admit(long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
-        if (startedCount < MAX_STARTS_PER_ITERATION && waiting.isEmpty()) {
+        admit(waiting, MAX_WAITING, timeoutNanos, onAdmitted, onShed);
+    }
+
+    /**
+     * Admits a read of a watch.
+     *
+     * @param watchers how many watches the node has, each with at most one such read. The queue has
+     *     further room for those whose clients have disconnected
+     */
+    void admitWatch(long watchers, long timeoutNanos, LongConsumer onAdmitted, Runnable onShed) {
+        admit(waitingWatches, watchers + MAX_WAITING, timeoutNanos, onAdmitted, onShed);
+    }
+
+    private void admit(
+            Queue<WaitingRequest> queue,
+            long maxWaiting,
+            long timeoutNanos,
+            LongConsumer onAdmitted,
+            Runnable onShed) {
+        if (startedCount < MAX_STARTS_PER_ITERATION && !hasWaiting()) {
             startedCount++;
             if (!isResetScheduled) {
                 isResetScheduled = true;
                 endOfIteration.execute(this::onIterationEnd);
             }
             onAdmitted.accept(timeoutNanos);
-        } else if (waiting.size() < MAX_WAITING) {
-            waiting.add(
+        } else if (queue.size() < maxWaiting) {
+ queue.add(
                     new WaitingRequest(nanoClock.getAsLong(), timeoutNanos, onAdmitted, onShed));
         } else {
             onShed.run();
         }
     }
 
+    private boolean hasWaiting() {
+        return !waiting.isEmpty() || !waitingWatches.isEmpty();
+    }
+
     private void onIterationEnd() {
         isResetScheduled = false;
         startedCount = 0;
-        if (!waiting.isEmpty()) {
+        if (hasWaiting()) {
             isResetScheduled = true;
             nextIteration.execute(this::admitWaiting);
         }
@@ -103,8 +130,10 @@ final class LoadShedder {
     private void admitWaiting() {
         try {
             long now = nanoClock.getAsLong();
-            while (startedCount < MAX_STARTS_PER_ITERATION && !waiting.isEmpty()) {
-                WaitingRequest next = waiting.remove();
+            while (startedCount < MAX_STARTS_PER_ITERATION && hasWaiting()) {
+                boolean isWatchNext =
+                        waiting.isEmpty() || (startedCount % 2 == 1 && !waitingWatches.isEmpty());
+                WaitingRequest next = (isWatchNext ? waitingWatches : waiting).remove();
                 long waitedNanos = now - next.enqueuedNanos;
                 if (waitedNanos > next.timeoutNanos / MAX_WAIT_DIVISOR) {
                     next.onShed.run();

@@ -157,10 +157,9 @@ public record Watches(
                 boolean isFinalRead = hasWaitExpired;
                 // Uses a long admission timeout, so that the thousands of watchers that one change
                 // can wake are queued instead of shed.
-                watches.admission.admit(
-                        exchange,
-                        query.timeoutNanos() + MAX_WAIT.toNanos(),
-                        null,
+                watches.admission.admitWatch(
+exchange,
+query.timeoutNanos() + MAX_WAIT.toNanos(),
                         _ -> startRead(isFinalRead));
             }
         }

@@ -95,6 +95,43 @@ class LoadShedderTest {
     }
 
     @Test
+    void wokenWatchesAreNotShedAndDoNotDisplaceOtherRequests() {
+        int watchers = 10_000;
+        range(0, watchers).forEach(watch -> admitWatch(watchers, watch));
+        admit(-1);
+        runIteration();
+        runIteration();
+        assertThat(started).contains(-1).hasSize(2 * LoadShedder.MAX_STARTS_PER_ITERATION);
+
+        while (!nextIteration.isEmpty()) {
+            runIteration();
+        }
+
+        assertThat(started).hasSize(watchers + 1);
+        assertThat(shed).isEmpty();
+    }
+
+    @Test
+    void requestsDoNotStarveWatches() {
+        admit(0, 1_000);
+        admitWatch(1, -1);
+        runIteration();
+        runIteration();
+        assertThat(started).contains(-1);
+    }
+
+    @Test
+    void queueOfWatchesIsLimitedEvenIfTheirClientsDisconnect() {
+        int room = LoadShedder.MAX_STARTS_PER_ITERATION + LoadShedder.MAX_WAITING + 1;
+        range(0, room + 1).forEach(watch -> admitWatch(1, watch));
+        assertThat(shed).containsExactly(room);
+    }
+
+    private void admitWatch(int watchers, int watch) {
+        shedder.admitWatch(watchers, TIMEOUT, _ -> started.add(watch), () -> shed.add(watch));
+    }
+
+    @Test
     void newRequestDoesNotOvertakeQueuedRequests() {
         admit(0, LoadShedder.MAX_STARTS_PER_ITERATION + 1);
         runIteration();

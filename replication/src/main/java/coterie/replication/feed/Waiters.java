@@ -1,5 +1,6 @@
 package coterie.replication.feed;
 
+import java.util.ArrayList;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -64,16 +65,19 @@ final class Waiters {
             }
         }
 
-        private boolean remove() {
+        private void leaveTopic() {
             Set<Waiter> topicWaiters = byTopic.get(topic);
-            if (topicWaiters == null || !topicWaiters.remove(this)) {
-                return false;
-            }
-            if (topicWaiters.isEmpty()) {
+            if (topicWaiters != null && topicWaiters.remove(this) && topicWaiters.isEmpty()) {
                 byTopic.remove(topic);
             }
+        }
+
+        private boolean remove() {
+            if (!byRequest.remove(request, this)) {
+                return false;
+            }
+            leaveTopic();
             timer.cancel();
-            byRequest.remove(request);
             if (byRequest.isEmpty()) {
                 shard.engine().setChangeListener(null);
             }
@@ -127,8 +131,12 @@ final class Waiters {
         return byTopic.containsKey(topic);
     }
 
+    /** Woken waiters leave the topic at once, so that further changes do not visit them again. */
     void notifyOfVersion(Topic topic, Stamp stamp) {
-        notifyFrom(List.copyOf(byTopic.getOrDefault(topic, Set.of())).iterator(), stamp);
+        List<Waiter> woken = new ArrayList<>(byTopic.getOrDefault(topic, Set.of()));
+        woken.removeIf(waiter -> stamp.equals(waiter.knownStamp));
+        woken.forEach(Waiter::leaveTopic);
+        notifyFrom(woken.iterator(), stamp);
     }
 
     /** A late stamp is harmless: its receiver waits again, and then gets the current one. */

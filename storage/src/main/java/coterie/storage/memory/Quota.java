@@ -118,4 +118,10 @@ public final class Quota {
     public long used() {
         return used.get();
     }
+
+
+    /** The usage of all clients together. */
+    public long usedOnNode() {
+        return parent == null ? used() : parent.used();
+    }
 }
