@@ -12,7 +12,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
-import coterie.replication.membership.metadata.MetadataCodec;
+
 import coterie.replication.membership.paxos.PaxosLog;
 import coterie.replication.transport.PeerSettings;
 import coterie.replication.transport.PeerStatus;
@@ -22,7 +22,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
-import coterie.storage.binary.MalformedException;
+
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -122,16 +122,8 @@ final class MetadataLogService implements MetadataLogListener {
      * would discard.
      */
     private void save(byte[] log, Runnable onDurable) {
-        ClusterMetadata metadata = decode(metadataLog.snapshot());
+        ClusterMetadata metadata = metadataLog.learnedState();
         file.saveAfter(() -> updateDirectoryFormat(metadata), log, onDurable);
-    }
-
-    private static ClusterMetadata decode(Snapshot snapshot) {
-        try {
-            return MetadataCodec.decodeState(snapshot.state().toArray());
-        } catch (MalformedException e) {
-            throw new IllegalStateException("this node cannot read its own metadata", e);
-        }
     }
 
     /**

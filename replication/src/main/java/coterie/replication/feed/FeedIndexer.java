@@ -1,5 +1,6 @@
 package coterie.replication.feed;
 
+import coterie.replication.membership.metadata.BucketTable;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.RegisterRowDecoder;
@@ -27,6 +28,7 @@ public final class FeedIndexer {
     private final Map<String, Long> finishedFeedIds = new TreeMap<>();
 
     private final Set<String> bucketsInProgress = new TreeSet<>();
+    private BucketTable reconciled = BucketTable.of(Map.of());
 
     public FeedIndexer(ShardContext shard) {
         this.shard = shard;
@@ -35,15 +37,19 @@ public final class FeedIndexer {
 
     /** Starts building or removing every index that does not match the shard's metadata. */
     public void reconcile() {
-        shard.engine().indexedBuckets().forEach(this::reconcile);
-        shard.rings()
-                .metadata()
-                .buckets()
-                .forEach((bucket, properties) -> {
-                    if (properties.feedId() != 0) {
-                        reconcile(bucket);
-                    }
-                });
+        BucketTable buckets = shard.rings().metadata().buckets();
+        String changed = buckets.onlyChangeSince(reconciled);
+        reconciled = buckets;
+        if (changed == null) {
+            shard.engine().indexedBuckets().forEach(this::reconcile);
+            buckets.forEach((bucket, properties) -> {
+                if (properties.feedId() != 0) {
+                    reconcile(bucket);
+                }
+            });
+        } else if (shard.rings().bucketProperties(changed).feedId() != 0 || shard.engine().indexedBuckets().contains(changed)) {
+            reconcile(changed);
+        }
     }
 
     private void reconcile(String bucket) {

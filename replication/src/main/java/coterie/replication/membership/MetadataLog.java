@@ -310,6 +310,14 @@ public final class MetadataLog {
         return log.snapshot();
     }
 
+    /**
+     * The metadata after all entries that this node has learned, which may not be durable yet. Call
+     * this on the mailbox.
+     */
+    public ClusterMetadata learnedState() {
+        return stateMachine.requireState();
+    }
+
     /** The latest metadata that is durable on this node, or null if there is none. */
     public @Nullable ClusterMetadata state() {
         return publishedMetadata;

@@ -78,7 +78,7 @@ final class MetadataStateMachine implements StateMachine {
         }
     }
 
-    private ClusterMetadata requireState() {
+    ClusterMetadata requireState() {
         if (state == null) {
             throw new IllegalStateException("the metadata log has no initial snapshot");
         }

@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 public record ClusterMetadata(
         Membership membership,
         SortedMap<NodeId, MemberAddress> addresses,
-        SortedMap<String, BucketProperties> buckets,
+        BucketTable buckets,
         @Nullable ClusterId id,
         StrongKeyMetadata strong,
         SortedMap<String, Credential> credentials,
@@ -66,7 +66,7 @@ public record ClusterMetadata(
     public ClusterMetadata {
         credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
-        buckets = Collections.unmodifiableSortedMap(new TreeMap<>(buckets));
+        
         // No command sets version 0.2 explicitly.
         // It is implied by the first use of one of its features.
         if (id != null || strong.hasReplicaCount() || !credentials.isEmpty()) {
@@ -82,8 +82,8 @@ public record ClusterMetadata(
         this(
                 membership,
                 addresses,
-                buckets,
-                null,
+BucketTable.of(buckets),
+null,
                 StrongKeyMetadata.NONE,
                 new TreeMap<>(),
                 LeaseMetadata.DEFAULT,
@@ -97,7 +97,7 @@ public record ClusterMetadata(
     private final class Builder {
         Membership membership = membership();
         SortedMap<NodeId, MemberAddress> addresses = addresses();
-        SortedMap<String, BucketProperties> buckets = buckets();
+        BucketTable buckets = buckets();
         @Nullable ClusterId id = id();
         StrongKeyMetadata strong = strong();
         SortedMap<String, Credential> credentials = credentials();
@@ -463,22 +463,18 @@ public record ClusterMetadata(
                     "n cannot exceed %s until %s have caught up with a ring change; start or remove them"
                             .formatted(membership.missedChanges().maxN(), behind));
         }
-        TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
         BucketProperties before = bucket(command.bucket());
-
         BucketProperties requested = command.properties();
-        changed.put(
-                command.bucket(),
-                continueFeedIfPossible(before, command)
+        BucketProperties after = continueFeedIfPossible(before, command)
                         .withQuorumChange(
                                 command.forgets()
                                         ? QuorumChange.NONE
-                                        : quorumChange(before, requested)));
+                                        : quorumChange(before, requested));
         ClusterVersion next = requested.hasTtlOrFeed() ? version.max(ClusterVersion.V0_3) : version;
         if (requested.overwrite()) {
             next = next.max(ClusterVersion.V0_5);
         }
-        return new CommandResult(withBuckets(changed).upgradedTo(next), null);
+        return new CommandResult(withBucket(command.bucket(), after).upgradedTo(next), null);
     }
 
     /** Below version 0.7, the result must be the one that older releases compute. */
@@ -526,14 +522,13 @@ public record ClusterMetadata(
     }
 
     private CommandResult withQuorumChange(String name, QuorumChange change) {
-        TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
-        changed.computeIfPresent(
-                name,
-                (_, bucket) ->
-                        bucket.quorumChange().removesBucket() && !change.isInProgress()
-                                ? null
-                                : bucket.withQuorumChange(change));
-        return new CommandResult(withBuckets(changed), null);
+        BucketProperties bucket = buckets.get(name);
+        if (bucket == null) {
+            return unchanged();
+        }
+        boolean isRemoved = bucket.quorumChange().removesBucket() && !change.isInProgress();
+        return new CommandResult(
+                withBucket(name, isRemoved ? null : bucket.withQuorumChange(change)), null);
     }
 
     /**
@@ -564,19 +559,20 @@ public record ClusterMetadata(
         if (!buckets.containsKey(remove.bucket())) {
             return unchanged();
         }
-        TreeMap<String, BucketProperties> remainingBuckets =
-                new TreeMap<>(
-                        set(new Command.SetBucket(remove.bucket(), defaults(), remove.forgets()))
-                                .state()
-                                .buckets());
-        remainingBuckets.remove(remove.bucket(), defaults());
-        if (supports(ClusterVersion.V0_7)) {
-            remainingBuckets.computeIfPresent(
-                    remove.bucket(),
-                    (_, bucket) -> bucket.withQuorumChange(bucket.quorumChange().removingBucket()));
+        BucketProperties reset =
+                set(new Command.SetBucket(remove.bucket(), defaults(), remove.forgets()))
+                        .state()
+                        .bucket(remove.bucket());
+        BucketProperties remaining;
+        if (reset.equals(defaults())) {
+            remaining = null;
+        } else if (supports(ClusterVersion.V0_7)) {
+            remaining = reset.withQuorumChange(reset.quorumChange().removingBucket());
+        } else {
+            remaining = reset;
         }
         return new CommandResult(
-                withBuckets(remainingBuckets).upgradedTo(ClusterVersion.V0_3), null);
+                withBucket(remove.bucket(), remaining).upgradedTo(ClusterVersion.V0_3), null);
     }
 
     private CommandResult changeAddress(Command.Relocate relocate) {
@@ -721,7 +717,11 @@ public record ClusterMetadata(
     }
 
     private ClusterMetadata withBuckets(SortedMap<String, BucketProperties> changed) {
-        return changed(copy -> copy.buckets = changed);
+        return changed(copy -> copy.buckets = BucketTable.of(changed));
+    }
+
+    private ClusterMetadata withBucket(String name, @Nullable BucketProperties properties) {
+        return changed(copy -> copy.buckets = buckets.with(name, properties));
     }
 
     private CommandResult unchanged() {

@@ -229,13 +229,13 @@ public final class MetadataCodec {
         return new TreeMap<>(addresses);
     }
 
-    private static SortedMap<String, BucketProperties> readBuckets(Input in, int format)
+    private static BucketTable readBuckets(Input in, int format)
             throws MalformedException {
         SortedMap<String, BucketProperties> buckets = new TreeMap<>();
         for (int remaining = in.count(2); remaining > 0; remaining--) {
             buckets.put(readBucketName(in), BucketCodec.readWithState(in, format));
         }
-        return buckets;
+        return BucketTable.of(buckets);
     }
 
     private static SortedMap<String, Credential> readCredentials(Input in, int format)
