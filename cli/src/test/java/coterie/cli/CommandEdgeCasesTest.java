@@ -356,10 +356,10 @@ class CommandEdgeCasesTest {
                         99,
                         ChangeDocument.of(new RingChange.Leave(new NodeId("n3"), false)),
                         "",
-false,
-null,
-null,
-List.of());
+                        false,
+                        null,
+                        null,
+                        List.of());
 
         assertThat(new RingChangeWatcher(new ApiClient(url), plan).awaitEnd()).isZero();
     }

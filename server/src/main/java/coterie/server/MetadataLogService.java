@@ -12,7 +12,6 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
-
 import coterie.replication.membership.paxos.PaxosLog;
 import coterie.replication.transport.PeerSettings;
 import coterie.replication.transport.PeerStatus;
@@ -22,7 +21,6 @@ import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
-
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;

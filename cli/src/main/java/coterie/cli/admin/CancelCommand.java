@@ -1,7 +1,7 @@
 package coterie.cli.admin;
 
-import java.util.List;
 import coterie.cli.api.ApiClient;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 

@@ -1,7 +1,7 @@
 package coterie.cli.admin;
 
-import java.util.List;
 import coterie.cli.api.ApiClient;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,6 +25,7 @@ public final class LeaveCommand extends MemberChangeCommand {
 
     @Override
     ChangeRequest changeRequest(ApiClient api) {
-        return ChangeRequest.post(members.resolve(api), "leave", force ? List.of("force") : List.of());
+        return ChangeRequest.post(
+                members.resolve(api), "leave", force ? List.of("force") : List.of());
     }
 }

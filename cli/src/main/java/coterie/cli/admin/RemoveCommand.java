@@ -1,8 +1,8 @@
 package coterie.cli.admin;
 
+import coterie.cli.api.ApiClient;
 import java.util.ArrayList;
 import java.util.List;
-import coterie.cli.api.ApiClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

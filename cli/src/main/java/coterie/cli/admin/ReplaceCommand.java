@@ -1,7 +1,7 @@
 package coterie.cli.admin;
 
-import java.util.List;
 import coterie.cli.api.ApiClient;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,6 +37,9 @@ public final class ReplaceCommand extends MemberChangeCommand {
     @Override
     ChangeRequest changeRequest(ApiClient api) {
         return new ChangeRequest(
-                "POST", ChangeRequest.path(id) + "/replace", force ? List.of("force") : List.of(), Map.of("by", standbyId));
+                "POST",
+                ChangeRequest.path(id) + "/replace",
+                force ? List.of("force") : List.of(),
+                Map.of("by", standbyId));
     }
 }

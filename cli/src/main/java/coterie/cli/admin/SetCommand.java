@@ -1,8 +1,8 @@
 package coterie.cli.admin;
 
-import java.util.List;
 import coterie.cli.api.ApiClient;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -52,6 +52,7 @@ public final class SetCommand extends MemberChangeCommand {
         if (zone != null) {
             body.put("zone", zone);
         }
-        return new ChangeRequest("PATCH", ChangeRequest.path(members.resolve(api)), List.of(), body);
+        return new ChangeRequest(
+                "PATCH", ChangeRequest.path(members.resolve(api)), List.of(), body);
     }
 }

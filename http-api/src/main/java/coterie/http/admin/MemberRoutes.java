@@ -160,14 +160,16 @@ public final class MemberRoutes {
                 exchange,
                 target,
                 Set.of("force", "dryRun", "without"),
-(id, body, options) -> replacement(id, Json.parseObject(body), options.force()));
+                (id, body, options) -> replacement(id, Json.parseObject(body), options.force()));
     }
 
     private void changeMembers(
-            HttpExchange exchange, RequestTarget target, Set<String> allowedParameters, MemberChange memberChange) {
+            HttpExchange exchange,
+            RequestTarget target,
+            Set<String> allowedParameters,
+            MemberChange memberChange) {
         List<NodeId> ids = parseMemberIds(target.path(), target.path().lastIndexOf('/'));
-        ChangeOptions options =
-                ChangeOptions.of(exchange, target, allowedParameters);
+        ChangeOptions options = ChangeOptions.of(exchange, target, allowedParameters);
         BodyReader.read(
                 exchange,
                 MAX_BODY_BYTES,

@@ -1,10 +1,5 @@
 package coterie.http.admin;
 
-import coterie.ring.Replicas;
-import java.util.function.Predicate;
-import java.util.Map;
-import java.util.Collections;
-import java.util.ArrayList;
 import coterie.http.document.ChangeDocument;
 import coterie.http.document.PlanDocument;
 import coterie.http.edge.Json;
@@ -15,11 +10,16 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.RebalancePlan;
+import coterie.ring.Replicas;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.Transfer;
 import coterie.storage.StorageStatistics;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the partition transfers that a ring change causes, and estimates their size. */
@@ -65,7 +65,9 @@ final class RingPlan {
                         rebalancePlan.minMovedPartitions(),
                         transferCount,
                         estimateBytes(transferCount, from, n, self, storage)),
-                change.treatsDepartingAsDead() ? loss(change.departingMembers(), from, after) : null,
+                change.treatsDepartingAsDead()
+                        ? loss(change.departingMembers(), from, after)
+                        : null,
                 rebalancePlan.transfers().stream().map(RingPlan::move).toList());
     }
 

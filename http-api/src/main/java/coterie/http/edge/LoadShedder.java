@@ -107,8 +107,7 @@ final class LoadShedder {
             }
             onAdmitted.accept(timeoutNanos);
         } else if (queue.size() < maxWaiting) {
- queue.add(
-                    new WaitingRequest(nanoClock.getAsLong(), timeoutNanos, onAdmitted, onShed));
+            queue.add(new WaitingRequest(nanoClock.getAsLong(), timeoutNanos, onAdmitted, onShed));
         } else {
             onShed.run();
         }

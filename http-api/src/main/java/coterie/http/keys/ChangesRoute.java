@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -136,12 +137,13 @@ public final class ChangesRoute {
 
         void fetch(FeedRequest request) {
             Consumer<FeedOutcome> listener = outcome -> onFetched(request, outcome);
-            watches.admission()
-                    .admit(
-                            exchange,
-                            request.timeoutNanos() + request.waitNanos(),
-                            null,
-                            _ -> cancel = watches.feeds().changes(request, listener));
+            long timeoutNanos = request.timeoutNanos() + request.waitNanos();
+            LongConsumer start = _ -> cancel = watches.feeds().changes(request, listener);
+            if (request.waitNanos() > 0) {
+                watches.admission().admitWatch(exchange, timeoutNanos, start);
+            } else {
+                watches.admission().admit(exchange, timeoutNanos, null, start);
+            }
         }
 
         /** Called on any thread. */

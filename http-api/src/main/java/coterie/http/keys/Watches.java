@@ -158,8 +158,8 @@ public record Watches(
                 // Uses a long admission timeout, so that the thousands of watchers that one change
                 // can wake are queued instead of shed.
                 watches.admission.admitWatch(
-exchange,
-query.timeoutNanos() + MAX_WAIT.toNanos(),
+                        exchange,
+                        query.timeoutNanos() + MAX_WAIT.toNanos(),
                         _ -> startRead(isFinalRead));
             }
         }

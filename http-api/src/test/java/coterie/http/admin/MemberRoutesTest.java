@@ -202,7 +202,7 @@ class MemberRoutesTest {
             large.store.commit(new Command.Upgrade(ClusterVersion.LATEST, Epoch.FIRST));
             String removal = removalUnrelatedToN3(large).replace("?force=true", "");
             large.store.unreachableMembers =
- List.of(new NodeId("n3"), new NodeId(removal.split("/")[4]));
+                    List.of(new NodeId("n3"), new NodeId(removal.split("/")[4]));
 
             assertProblem(large.request("POST", removal), 409, "conflict", "--without n3");
             assertThat(large.request("POST", removal + "?without=n3").status()).isEqualTo(202);
@@ -399,7 +399,10 @@ class MemberRoutesTest {
         // Three members remain, and the default N is 3.
         assertProblem(post(N3_PATH + "/remove"), 409, "conflict", "--allow-fewer-replicas");
         assertProblem(
-                api.send("PATCH", N3_PATH, "{\"weight\":0}"), 409, "conflict", "leave with --allow-fewer-replicas");
+                api.send("PATCH", N3_PATH, "{\"weight\":0}"),
+                409,
+                "conflict",
+                "leave with --allow-fewer-replicas");
         completeForcedLeave(N3_PATH);
         completeForcedLeave("/v1/cluster/members/n4");
         assertProblem(

@@ -47,7 +47,8 @@ public final class FeedIndexer {
                     reconcile(bucket);
                 }
             });
-        } else if (shard.rings().bucketProperties(changed).feedId() != 0 || shard.engine().indexedBuckets().contains(changed)) {
+        } else if (shard.rings().bucketProperties(changed).feedId() != 0
+                || shard.engine().indexedBuckets().contains(changed)) {
             reconcile(changed);
         }
     }

@@ -1,12 +1,12 @@
 package coterie.replication.feed;
 
-import java.util.ArrayList;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ChangeListener;
 import coterie.storage.Stamp;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashSet;

@@ -72,8 +72,9 @@ public final class ReplicaCountRaiser {
          */
         public static Map<String, Goal> allIn(ClusterMetadata metadata) {
             Map<String, Goal> goals = new TreeMap<>();
-            metadata.buckets().changing()
-.forEach((name, bucket) -> {
+            metadata.buckets()
+                    .changing()
+                    .forEach((name, bucket) -> {
                         Goal goal = new Goal(bucket.n(), bucket.quorumChange());
                         if (metadata.supports(ClusterVersion.V0_7) || goal.lowestN() < goal.n) {
                             goals.put(name, goal);

@@ -64,7 +64,9 @@ class RingChangesEndToEndTest {
             assertThat(members(client)).hasSize(3);
             assertThat(members(client).at("/0/weight").asInt()).isEqualTo(2);
             CliResult belowReplicaCount = CliResult.run("leave", "n3", "--url", url);
-            assertThat(belowReplicaCount.err()).startsWith("conflict: ").contains("--allow-fewer-replicas");
+            assertThat(belowReplicaCount.err())
+                    .startsWith("conflict: ")
+                    .contains("--allow-fewer-replicas");
         } finally {
             cluster.stop();
         }

@@ -86,7 +86,11 @@ class ConsoleChangeTest {
             cluster.start(2);
             await(
                     "n3 is reachable",
-                    () -> cluster.api(0).getJson("/v1/cluster").at("/members/2/reachable").asBoolean());
+                    () ->
+                            cluster.api(0)
+                                    .getJson("/v1/cluster")
+                                    .at("/members/2/reachable")
+                                    .asBoolean());
             browser.press("Begin the change");
 
             browser.awaitText("n3 is reachable: use leave");

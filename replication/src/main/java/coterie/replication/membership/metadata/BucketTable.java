@@ -1,10 +1,10 @@
 package coterie.replication.membership.metadata;
 
-import java.util.Objects;
 import coterie.replication.api.BucketProperties;
 import java.util.AbstractMap;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;

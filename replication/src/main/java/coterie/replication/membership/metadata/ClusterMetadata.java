@@ -66,7 +66,7 @@ public record ClusterMetadata(
     public ClusterMetadata {
         credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
-        
+
         // No command sets version 0.2 explicitly.
         // It is implied by the first use of one of its features.
         if (id != null || strong.hasReplicaCount() || !credentials.isEmpty()) {
@@ -82,8 +82,8 @@ public record ClusterMetadata(
         this(
                 membership,
                 addresses,
-BucketTable.of(buckets),
-null,
+                BucketTable.of(buckets),
+                null,
                 StrongKeyMetadata.NONE,
                 new TreeMap<>(),
                 LeaseMetadata.DEFAULT,
@@ -465,7 +465,8 @@ null,
         }
         BucketProperties before = bucket(command.bucket());
         BucketProperties requested = command.properties();
-        BucketProperties after = continueFeedIfPossible(before, command)
+        BucketProperties after =
+                continueFeedIfPossible(before, command)
                         .withQuorumChange(
                                 command.forgets()
                                         ? QuorumChange.NONE

@@ -229,8 +229,7 @@ public final class MetadataCodec {
         return new TreeMap<>(addresses);
     }
 
-    private static BucketTable readBuckets(Input in, int format)
-            throws MalformedException {
+    private static BucketTable readBuckets(Input in, int format) throws MalformedException {
         SortedMap<String, BucketProperties> buckets = new TreeMap<>();
         for (int remaining = in.count(2); remaining > 0; remaining--) {
             buckets.put(readBucketName(in), BucketCodec.readWithState(in, format));
