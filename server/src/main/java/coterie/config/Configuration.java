@@ -3,7 +3,6 @@ package coterie.config;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.transport.PeerAuthenticator;
 import coterie.security.Certificates;
-import coterie.storage.lmdb.LockedDirectory;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Instant;
@@ -17,8 +16,6 @@ import java.util.Objects;
  * config check} uses it too.
  */
 public record Configuration(NodeIdentity identity, Settings settings, List<String> warnings) {
-
-    private static final String REMEDY = "give --tls.cert or --secret-file, or --insecure";
 
     /**
      * Parses and validates the settings.
@@ -44,15 +41,8 @@ public record Configuration(NodeIdentity identity, Settings settings, List<Strin
         if (identity != null) {
             warnings.addAll(HostNames.warnings(identity));
         }
-        boolean hasPeerAuthentication =
-                sources.has(Setting.TLS_CERT) || sources.has(Setting.SECRET_FILE);
-        if (identity != null && !hasPeerAuthentication && !settings.security().isInsecure()) {
-            checkUnprotectedAddress(values, identity, Setting.HTTP, warnings);
-            checkUnprotectedAddress(
-                    values,
-                    identity,
-                    sources.has(Setting.PEER) ? Setting.PEER : Setting.CLUSTER,
-                    warnings);
+        if (identity != null && !settings.security().isInsecure()) {
+            rejectUnprotectedPorts(values, identity);
         }
         if (settings.security().rollout() != PeerAuthenticator.Rollout.REQUIRE) {
             warnings.add(
@@ -62,23 +52,32 @@ public record Configuration(NodeIdentity identity, Settings settings, List<Strin
         return new Configuration(Objects.requireNonNull(identity), settings, warnings);
     }
 
-    private static void checkUnprotectedAddress(
-            SettingValues values, NodeIdentity identity, Setting setting, List<String> warnings) {
-        HostPort address = setting == Setting.HTTP ? identity.http() : identity.peer();
-        if (!isExposed(address)) {
-            return;
-        }
-        if (LockedDirectory.isFromFirstRelease(identity.dataDirectory())) {
-            warnings.add(
-                    address
-                            + " is not on loopback and has neither TLS nor a secret, so anybody can"
-                            + " join and read all data. The node starts because version 0.1.0"
-                            + " created its data directory: "
-                            + REMEDY);
-        } else {
+    private static void rejectUnprotectedPorts(SettingValues values, NodeIdentity identity) {
+        SettingSources sources = values.sources();
+        if (!sources.has(Setting.ROOT_TOKEN_FILE) && isExposed(identity.http())) {
             values.reject(
-                    setting,
-                    "is not on loopback, so anybody could join and read all data: " + REMEDY);
+                    Setting.HTTP,
+                    """
+                    is not on loopback, so the node needs a root token, or anybody could read and change all data.
+                    Create one, and give every node a copy:
+                      (umask 077; openssl rand -hex 32 >root-token)
+                    Then add --root-token-file root-token. Clients will need an access token, for example:
+                      coterie token create ops --role admin --token-file root-token
+                    To leave the node open to everyone who can reach it, add --insecure instead.\
+                    """);
+        }
+        if (!sources.has(Setting.TLS_CERT)
+                && !sources.has(Setting.SECRET_FILE)
+                && isExposed(identity.peer())) {
+            values.reject(
+                    sources.has(Setting.PEER) ? Setting.PEER : Setting.CLUSTER,
+                    """
+                    is not on loopback, so the node needs TLS or a secret, or anybody could join and read all data.
+                    Create a secret, and give every node a copy:
+                      (umask 077; openssl rand -hex 32 >secret)
+                    Then add --secret-file secret. 'coterie setup' creates this file, a root token and certificates.
+                    To leave the node open to everyone who can reach it, add --insecure instead.\
+                    """);
         }
     }
 

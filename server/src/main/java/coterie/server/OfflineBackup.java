@@ -10,10 +10,10 @@ import coterie.storage.lmdb.DirectoryCopy;
 import coterie.storage.lmdb.DirectorySnapshot;
 import coterie.storage.lmdb.DurableFile;
 import coterie.storage.lmdb.LockedDirectory;
+import coterie.storage.lmdb.OwnerOnly;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class OfflineBackup {
                             metadata.membership().ring().partitioner(),
                             StrongShard::expiryOfRegister);
             try (DirectorySnapshot snapshot = shards.prepareSnapshot();
-                    OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
+                    OutputStream out = new BufferedOutputStream(OwnerOnly.newOutputStream(file))) {
                 snapshot.flush();
                 BackupFile.Manifest manifest =
                         new BackupFile.Manifest(

@@ -1,10 +1,10 @@
 package coterie.cli.command;
 
-import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.OwnerOnly;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,8 +31,11 @@ public final class StandardStream {
     public static List<Path> spoolStandardInput(List<Path> files, Path copy) throws IOException {
         List<Path> readable = new ArrayList<>(files);
         if (Collections.replaceAll(readable, DASH, copy)) {
-            DurableFile.createDirectories(copy.resolveSibling(""));
-            Files.copy(System.in, copy, StandardCopyOption.REPLACE_EXISTING);
+            OwnerOnly.createDirectory(copy.resolveSibling(""));
+            Files.deleteIfExists(copy);
+            try (OutputStream out = OwnerOnly.newOutputStream(copy)) {
+                System.in.transferTo(out);
+            }
         }
         return readable;
     }

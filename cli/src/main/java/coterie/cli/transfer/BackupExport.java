@@ -15,11 +15,11 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.server.BackupDefect;
 import coterie.server.BackupReader;
+import coterie.storage.lmdb.OwnerOnly;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -131,8 +131,9 @@ final class BackupExport implements BackupReader.ItemVisitor {
         Path file = files.get(part);
         if (file == null) {
             file = part.file(directory, files.size());
-            Files.createDirectories(file.resolveSibling(""));
-            files.put(part, Files.write(file, new byte[0]));
+            OwnerOnly.createDirectory(file.resolveSibling(""));
+            OwnerOnly.newOutputStream(file).close();
+            files.put(part, file);
         }
         return file;
     }

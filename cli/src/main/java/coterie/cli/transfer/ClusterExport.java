@@ -1,6 +1,8 @@
 package coterie.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
@@ -10,11 +12,11 @@ import coterie.cli.api.ResponseJson;
 import coterie.cli.options.KeyPages;
 import coterie.cli.transfer.ExportIndex.BucketPart;
 import coterie.replication.api.ReplicaCount;
+import coterie.storage.lmdb.OwnerOnly;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -117,7 +119,8 @@ final class ClusterExport {
     private void writePart(ExportIndex export, int index) throws IOException {
         BucketPart part = export.parts().get(index);
         Path path = export.file(directory, index);
-        Files.createDirectories(path.resolveSibling(""));
+        OwnerOnly.createDirectory(path.resolveSibling(""));
+        OwnerOnly.open(path, CREATE, WRITE).close();
         try (FileOutputStream out = new FileOutputStream(path.toFile(), true)) {
             FileChannel file = out.getChannel();
             boolean resumes = file.size() >= export.bytes();

@@ -9,7 +9,7 @@ import coterie.http.document.TokensDocument;
 import coterie.server.BackupFile;
 import coterie.server.BackupReader;
 import coterie.server.OfflineBackup;
-import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,7 +117,7 @@ public final class ExportAllCommand implements Subcommand {
 
     /** The unfinished export of this source in the directory, or null if there is none. */
     private @Nullable ExportIndex loadUnfinishedExport(String sourceClusterId) throws IOException {
-        ExportIndex export = ExportIndex.load(DurableFile.createDirectories(directory));
+        ExportIndex export = ExportIndex.load(OwnerOnly.createDirectory(directory));
         if (export == null && ExportIndex.hasBucketFiles(directory)) {
             throw new ProblemException(
                     "not-exported: "

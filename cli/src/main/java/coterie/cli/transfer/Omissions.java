@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
 import coterie.config.FileProblem;
+import coterie.storage.lmdb.OwnerOnly;
 import java.io.BufferedReader;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -90,8 +91,8 @@ final class Omissions {
      */
     void save() throws IOException {
         if (!unsaved.isEmpty()) {
-            Files.write(file, unsaved, CREATE, APPEND);
-            try (FileChannel channel = FileChannel.open(file, APPEND)) {
+            try (FileChannel channel = OwnerOnly.open(file, CREATE, APPEND)) {
+                Files.write(file, unsaved, APPEND);
                 channel.force(true);
             }
             unsaved.clear();
@@ -102,6 +103,7 @@ final class Omissions {
     void remove(Kind kind) throws IOException {
         if (Files.exists(file)) {
             Path rest = file.resolveSibling("omitted.txt.tmp");
+            OwnerOnly.newOutputStream(rest).close();
             try (Stream<String> lines = Files.lines(file);
                     FileOutputStream out = new FileOutputStream(rest.toFile())) {
                 for (Iterator<String> kept =

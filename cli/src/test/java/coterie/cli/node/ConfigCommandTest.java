@@ -4,11 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.CliResult;
-import coterie.ring.ClusterId;
-import coterie.ring.NodeId;
 import coterie.security.Secrets;
-import coterie.storage.core.StorageSettings;
-import coterie.storage.lmdb.DataDirectory;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -86,45 +82,46 @@ class ConfigCommandTest {
         assertThat(run("check", printed).assertSuccess()).contains("007 are in order");
     }
 
+    private String secretFile(String setting, String content) throws IOException {
+        return setting + ": " + Files.writeString(directory.resolve(setting), content) + "\n";
+    }
+
     @Test
-    void exposedAddressWithoutSecretNeedsInsecureFlagOrDirectoryOfVersion010() throws IOException {
-        String node = "id: n1\ndata: " + directory + "\ncluster: n1=192.0.2.1:9101\n";
-        assertThat(run("check", node).err()).contains("not on loopback", "--insecure");
-        assertThat(run("check", node + "peer: localhost:1\nhttp: 0.0.0.0:2").status()).isEqualTo(2);
-        assertThat(run("check", node + "insecure: true").status()).isZero();
-        assertThat(
-                        run(
-                                        "check",
-                                        node
-                                                + "secret-file: "
-                                                + Files.writeString(
-                                                        directory.resolve("s"), "short"))
-                                .err())
+    void eachExposedPortNeedsItsOwnProtectionOrInsecure() throws IOException {
+        String node = "id: n1\ndata: " + directory + "\n";
+        String peer = node + "cluster: n1=192.0.2.1:9101\n";
+        String http = node + "peer: localhost:1\nhttp: 0.0.0.0:2\n";
+        String secret = secretFile("secret-file", "s".repeat(Secrets.MIN_LENGTH));
+        String token = secretFile("root-token-file", "t".repeat(Secrets.MIN_LENGTH));
+
+        CliResult openToClients = run("check", http + secret);
+        assertThat(openToClients.status()).isEqualTo(2);
+        assertThat(openToClients.err())
+                .contains("not on loopback", "openssl rand", "--root-token-file", "--insecure");
+        CliResult openToPeers = run("check", peer + token);
+        assertThat(openToPeers.status()).isEqualTo(2);
+        assertThat(openToPeers.err())
+                .contains("not on loopback", "openssl rand", "--secret-file", "--insecure");
+
+        run("check", http + token).assertSuccess();
+        run("check", peer + secret).assertSuccess();
+        run("check", peer + "http: 0.0.0.0:2\ninsecure: true").assertSuccess();
+        assertThat(run("check", peer + secretFile("secret-file", "short")).err())
                 .contains("24 or more")
                 .doesNotContain("short");
-        ClusterId cluster = new ClusterId("00000000000000aa");
-        DataDirectory.open(directory, cluster, new NodeId("n1"), StorageSettings.defaults(1))
-                .close();
-        assertThat(run("check", node).status()).isEqualTo(2);
+    }
 
+    @Test
+    void directoryOfVersion010GetsNoExemption() throws IOException {
         String label =
-                "coterie data folder\nformat 2\ncluster "
-                        + cluster
-                        + "\nnode n1\nshards 1\nfolder 1\n";
+                "coterie data folder\nformat 2\ncluster 00000000000000aa\nnode n1\nshards 1\nfolder 1\n";
         CRC32C checksum = new CRC32C();
         checksum.update(label.getBytes(UTF_8));
         Files.writeString(
                 directory.resolve("coterie.folder"),
                 label + "checksum " + HexFormat.of().toHexDigits((int) checksum.getValue()) + "\n");
-        try (DataDirectory upgraded =
-                DataDirectory.open(
-                        directory, cluster, new NodeId("n1"), StorageSettings.defaults(1))) {
-            upgraded.raiseFormat(3);
-        }
-        CliResult old = run("check", node);
-        assertThat(old.status()).isZero();
-        assertThat(old.err())
-                .contains("warning", "version 0.1.0", "--secret-file")
-                .doesNotContain("next release");
+
+        assertThat(run("check", "id: n1\ndata: " + directory + "\npeer: 0.0.0.0:1").status())
+                .isEqualTo(2);
     }
 }

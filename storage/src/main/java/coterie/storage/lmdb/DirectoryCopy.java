@@ -40,7 +40,7 @@ public final class DirectoryCopy implements AutoCloseable {
             throws IOException {
         NativeCode.deleteRecursively(path);
         DirectoryLabel label = original.label();
-        label.write(Files.createDirectories(path));
+        label.write(OwnerOnly.createDirectory(path));
         int shardCount = label.shards().shards();
         for (int shard = 0; shard < shardCount; shard++) {
             copyShard(original.path(), DataDirectory.SHARD_PREFIX + shard);

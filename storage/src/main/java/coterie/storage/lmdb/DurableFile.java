@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -199,16 +200,29 @@ public final class DurableFile {
     private static void replace(Path dir, String name, ContentWriter contents) throws IOException {
         Path tempFile = dir.resolve(name + TEMP_SUFFIX);
         try (FileChannel file =
-                FileChannel.open(
+                OwnerOnly.open(
                         tempFile,
                         StandardOpenOption.CREATE,
                         StandardOpenOption.TRUNCATE_EXISTING,
                         StandardOpenOption.WRITE)) {
+            keepOwner(dir.resolve(name), tempFile);
             contents.writeTo(tempFile, file);
             file.force(true);
         }
         Files.move(tempFile, dir.resolve(name), StandardCopyOption.ATOMIC_MOVE);
         syncDirectory(dir);
+    }
+
+    /** The node must still be able to read a file that a command has replaced as root. */
+    private static void keepOwner(Path original, Path replacement) {
+        try {
+            Object owner = Files.getAttribute(original, "unix:uid");
+            if (!owner.equals(Files.getAttribute(replacement, "unix:uid"))) {
+                Files.setAttribute(replacement, "unix:uid", owner, LinkOption.NOFOLLOW_LINKS);
+            }
+        } catch (IOException _) {
+            // The file is new, or this process is not root.
+        }
     }
 
     /** Like {@link Files#createDirectories}, but the new directories survive a power loss. */

@@ -48,7 +48,7 @@ final class FileSalvage {
                     directory.resolve(COMPLETE_NAME),
                     StandardCopyOption.ATOMIC_MOVE);
             DurableFile.syncDirectory(directory);
-            Files.move(data, DurableFile.createDirectories(keptIn).resolve(LmdbTables.FILE_NAME));
+            Files.move(data, OwnerOnly.createDirectory(keptIn).resolve(LmdbTables.FILE_NAME));
             DurableFile.syncDirectory(keptIn);
             Files.deleteIfExists(directory.resolve(StartCounter.FILE_NAME));
             return result;

@@ -36,7 +36,7 @@ record LmdbFile(
      * @throws IOException if LMDB cannot open its files
      */
     static LmdbFile open(Path directory, long mapBytes, int maxReaders) throws IOException {
-        LockFile.allocate(Files.createDirectories(directory));
+        LockFile.allocate(Files.createDirectories(directory, OwnerOnly.DIRECTORY));
         Env<ByteBuffer> env = null;
         FileChannel channel = null;
         DataFile data = null;
@@ -46,7 +46,11 @@ record LmdbFile(
                             .setMapSize(mapBytes)
                             .setMaxDbs(MAX_TABLES)
                             .setMaxReaders(maxReaders)
-                            .open(directory.toFile(), EnvFlags.MDB_NOTLS, EnvFlags.MDB_NORDAHEAD);
+                            .open(
+                                    directory.toFile(),
+                                    OwnerOnly.FILE_MODE,
+                                    EnvFlags.MDB_NOTLS,
+                                    EnvFlags.MDB_NORDAHEAD);
             LockFile.detach(directory);
             data = new DataFile(directory.resolve(LmdbTables.FILE_NAME));
             channel = FileChannel.open(directory.resolve(LmdbTables.FILE_NAME));

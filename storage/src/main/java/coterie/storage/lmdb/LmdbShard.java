@@ -52,7 +52,8 @@ record LmdbShard(
         String name = directory.getFileName().toString();
         Compaction.deleteLeftovers(directory);
         FileSalvage.cleanUp(directory);
-        StartCounter starts = new StartCounter(Files.createDirectories(directory));
+        StartCounter starts =
+                new StartCounter(Files.createDirectories(directory, OwnerOnly.DIRECTORY));
         int failedStarts = starts.beginStart();
         boolean isSuspect = failedStarts >= StartCounter.MAX_FAILED_STARTS;
         LmdbTables tables;

@@ -55,13 +55,25 @@ public final class LockedDirectory implements AutoCloseable {
     }
 
     /**
-     * Locks a directory, which is created if necessary.
+     * Locks a directory, which is created if necessary, and closes it to other users.
      *
      * @throws DirectoryRejectedException if it is in use, corrupt, or of a newer format
      * @throws IOException if it cannot be read or written
      */
     public static LockedDirectory acquire(Path path) throws IOException {
-        DurableFile.createDirectories(path);
+        OwnerOnly.tighten(OwnerOnly.createDirectory(path), LockedDirectory::canHoldData);
+        return acquireUnchanged(path);
+    }
+
+    private static boolean canHoldData(Path entry) {
+        String name = String.valueOf(entry.getFileName());
+        return name.startsWith(DataDirectory.SHARD_PREFIX)
+                || name.startsWith(DataDirectory.CORRUPT_SHARD_PREFIX)
+                || name.startsWith(DataDirectory.METADATA_FILE_NAME)
+                || name.equals("crash.log");
+    }
+
+    private static LockedDirectory acquireUnchanged(Path path) throws IOException {
         FileChannel lockFile = lock(path);
         try {
             warnIfRemote(path);
@@ -83,7 +95,7 @@ public final class LockedDirectory implements AutoCloseable {
             throw new IOException(path + " is not a data directory");
         }
         try {
-            return acquire(path);
+            return acquireUnchanged(path);
         } catch (DirectoryRejectedException e) {
             if (e.reason() != Reason.CORRUPT) {
                 throw e;
@@ -95,15 +107,6 @@ public final class LockedDirectory implements AutoCloseable {
                                     path.resolve(DirectoryLabel.FILE_NAME),
                                     DataDirectory.SHARD_PREFIX + (label.shards().shards() - 1)));
             return new LockedDirectory(path, label, lock(path));
-        }
-    }
-
-    /** Whether the path is a data directory that version 0.1.0 created. Needs no lock. */
-    public static boolean isFromFirstRelease(Path path) {
-        try {
-            return DirectoryLabel.read(path).release() == 1;
-        } catch (IOException _) {
-            return false;
         }
     }
 
@@ -283,7 +286,7 @@ public final class LockedDirectory implements AutoCloseable {
             throws IOException {
         NativeCode.load(path);
         Path directory =
-                DurableFile.createDirectories(path.resolve(DataDirectory.SHARD_PREFIX + shard));
+                OwnerOnly.createDirectory(path.resolve(DataDirectory.SHARD_PREFIX + shard));
         try (LmdbTables tables = LmdbTables.open(directory, StorageSettings.defaults(1))) {
             ShardCopy.restore(rows, tables::commit, isSingleNodeRestore);
         } catch (IOException | LmdbException e) {

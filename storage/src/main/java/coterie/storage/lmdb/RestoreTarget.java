@@ -60,7 +60,7 @@ public final class RestoreTarget implements AutoCloseable {
     /** Creates or empties the directory, and keeps other restores out of it. */
     @SuppressWarnings("StreamResourceLeak") // the channel holds the lock until close
     public static RestoreTarget begin(Path path) throws IOException {
-        requireEmpty(DurableFile.createDirectories(path));
+        requireEmpty(OwnerOnly.createDirectory(path));
         FileChannel marker = FileChannel.open(path.resolve(MARKER_NAME), CREATE, WRITE);
         try {
             if (marker.tryLock() == null) {

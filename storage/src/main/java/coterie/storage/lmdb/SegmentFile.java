@@ -106,7 +106,7 @@ final class SegmentFile implements Segment {
     private static SegmentFile create(Path dir, int index, long bytes) throws IOException {
         Path file = dir.resolve(PREFIX + index);
         FileChannel channel =
-                FileChannel.open(
+                OwnerOnly.open(
                         file,
                         StandardOpenOption.CREATE_NEW,
                         StandardOpenOption.READ,

@@ -18,13 +18,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class DataDirectoryTest {
@@ -256,5 +259,76 @@ final class DataDirectoryTest {
         Files.move(copy, lock, StandardCopyOption.REPLACE_EXISTING);
 
         assertThat(fileIdentity()).isNotEqualTo(original);
+    }
+
+    private static String mode(Path path) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+    }
+
+    private void openAllShardsAndClose() throws IOException {
+        try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
+            for (int shard = 0; shard < SETTINGS.shards(); shard++) {
+                var _ = directory.openShard(shard, new Partitioner(8), Runnable::run);
+            }
+        }
+    }
+
+    @Test
+    void newDirectoryAndItsDataAreOnlyForTheOwner() throws IOException {
+        DataDirectory directory = open(CLUSTER, N1, SETTINGS);
+        CompletableFuture<UpdateOutcome> outcome = new CompletableFuture<>();
+        directory
+                .openShard(0, new Partitioner(8), Runnable::run)
+                .update(
+                        LmdbTestStore.key("k"),
+                        new CoordinatedWrite(
+                                null, new Content("a/b", new byte[1]), 0, 3, LmdbTestStore.LIMITS),
+                        outcome::complete);
+        assertThat(outcome.join()).isInstanceOf(UpdateOutcome.Durable.class);
+        directory.simulateCrash();
+
+        for (String name :
+                List.of("", "coterie.folder", "shard-0", "shard-0/data.mdb", "shard-0/log-0")) {
+            assertThat(mode(path().resolve(name))).as(name).endsWith("------");
+        }
+    }
+
+    /** A node may reach a volume only through its group, or because everybody may write. */
+    @ParameterizedTest
+    @CsvSource({"755, 700", "750, 700", "2775, 2770", "1777, 1777"})
+    void openingTightensTheDataButKeepsTheWritersOfAVolume(String before, String after)
+            throws IOException {
+        openAllShardsAndClose();
+        Files.createFile(path().resolve("coterie.agreement"));
+        Files.createFile(path().resolve("crash.log"));
+        Files.createFile(path().resolve("foreign"));
+        try (Stream<Path> entries = Files.list(path())) {
+            for (Path entry : entries.toList()) {
+                Files.setAttribute(entry, "unix:mode", 0755);
+            }
+        }
+        Files.setAttribute(path(), "unix:mode", Integer.parseInt(before, 8));
+
+        LockedDirectory.acquire(path()).close();
+
+        assertThat(Integer.toOctalString((int) Files.getAttribute(path(), "unix:mode") & 07777))
+                .isEqualTo(after);
+        for (String name : List.of("coterie.agreement", "shard-2", "crash.log")) {
+            assertThat(mode(path().resolve(name))).as(name).isEqualTo("rwx------");
+        }
+        assertThat(mode(path().resolve("foreign"))).isEqualTo("rwxr-xr-x");
+    }
+
+    @Test
+    void fileThatRootReplacesKeepsItsOwner() throws IOException {
+        DurableFile file = new DurableFile(parent, "file");
+        file.write(new byte[1]);
+        int user = (int) Files.getAttribute(file.path(), "unix:uid");
+        int owner = user == 0 ? 8101 : user;
+        Files.setAttribute(file.path(), "unix:uid", owner);
+
+        file.write(new byte[2]);
+
+        assertThat(Files.getAttribute(file.path(), "unix:uid")).isEqualTo(owner);
     }
 }
