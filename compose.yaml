@@ -6,9 +6,8 @@ x-node: &node
   init: true
   environment:
     COTERIE_CLUSTER: n1=n1:9101,n2=n2:9101,n3=n3:9101
-    # The nodes do not authenticate each other, so their peer ports are not published. See docs/security.md.
+    # The nodes authenticate neither peers nor clients, so only this machine gets a port. See docs/security.md.
     COTERIE_INSECURE: "true"
-    COTERIE_CONNECTIONS_LOCAL_HOSTS_ONLY: "true"
     # Otherwise each node would size its heap for the whole machine.
     COTERIE_JAVA_OPTS: -Xmx512m
   healthcheck:

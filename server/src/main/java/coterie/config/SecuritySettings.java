@@ -1,6 +1,7 @@
 package coterie.config;
 
 import coterie.http.edge.AccessPolicy;
+import coterie.http.edge.HostCheck;
 import coterie.replication.transport.PeerAuthenticator;
 import coterie.security.AccessKeys;
 import coterie.security.Certificates;
@@ -11,6 +12,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,14 +29,14 @@ public record SecuritySettings(
         PeerAuthenticator.Rollout rollout,
         Secrets rootTokens,
         Secrets dynamoDbKeys,
-        boolean localHostsOnly,
+        HostCheck hosts,
         boolean isInsecure) {
 
     /** The part of these settings that the HTTP API needs. */
     public AccessPolicy access() {
         return new AccessPolicy(
                 rootTokens,
-                localHostsOnly,
+                hosts,
                 tls != null && tls.clientCa() != null,
                 new AccessKeys(dynamoDbKeys));
     }
@@ -49,8 +52,23 @@ public record SecuritySettings(
                         values.file(Setting.ROOT_TOKEN_FILE, Secrets::read), Secrets.NONE),
                 Objects.requireNonNullElse(
                         values.file(Setting.DYNAMODB_KEY_FILE, Secrets::read), Secrets.NONE),
-                values.isTrue(Setting.LOCAL_HOSTS),
+                new HostCheck(hostNames(values), values.isTrue(Setting.LOCAL_HOSTS)),
                 values.isTrue(Setting.INSECURE));
+    }
+
+    private static Set<String> hostNames(SettingValues values) {
+        String list = Objects.requireNonNullElse(values.sources().text(Setting.HOST_NAMES), "");
+        Set<String> names =
+                Stream.of(list.split(",", -1))
+                        .map(String::strip)
+                        .filter(name -> !name.isEmpty())
+                        .collect(Collectors.toSet());
+        if (!names.stream().allMatch(name -> name.matches("[\\w.-]+|\\*"))) {
+            values.reject(
+                    Setting.HOST_NAMES,
+                    "is neither * nor a list of names like db.example.com, without ports");
+        }
+        return names;
     }
 
     private static Certificates.@Nullable Source tls(SettingValues values) {

@@ -263,12 +263,17 @@ public enum Setting {
             Topic.SECURITY,
             Range.SECRET_FILE,
             "the secret from which DynamoDB access keys are derived; the same on all nodes"),
+    HOST_NAMES(
+            "connections.host-names",
+            Topic.SECURITY,
+            Range.describedAs("`NAME,…` or `*`"),
+            "further DNS names under which clients without an access token reach this node"),
     LOCAL_HOSTS(
             "connections.local-hosts-only",
             Topic.SECURITY,
             Range.BOOLEAN_DEFAULT_FALSE,
-            "whether to reject public names in the Host header, against DNS rebinding; true for"
-                    + " dev"),
+            "whether to reject unknown names in the Host header even with an access token, TLS or"
+                    + " a trusted proxy"),
     TRUSTED_PROXIES(
             "connections.trusted-proxies",
             Topic.SECURITY,
@@ -278,7 +283,7 @@ public enum Setting {
             "insecure",
             Topic.SECURITY,
             Range.BOOLEAN_DEFAULT_FALSE,
-            "whether to listen beyond loopback with neither TLS nor a secret"),
+            "whether to listen beyond loopback without a root token, or with neither TLS nor a secret"),
     LOG_LEVEL(
             "log.level",
             Topic.OPERATION,

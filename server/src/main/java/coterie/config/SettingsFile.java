@@ -100,7 +100,9 @@ final class SettingsFile {
     }
 
     private @Nullable String text(Setting setting, Value value, String location) {
-        if (setting == Setting.CLUSTER || setting == Setting.TRUSTED_PROXIES) {
+        if (setting == Setting.CLUSTER
+                || setting == Setting.TRUSTED_PROXIES
+                || setting == Setting.HOST_NAMES) {
             return commaSeparated(value);
         }
         if (!(value instanceof Scalar scalar)) {

@@ -16,6 +16,7 @@ import coterie.replication.membership.DiskRegistry;
 import coterie.replication.membership.JoinCodec;
 import coterie.replication.membership.JoinHandler;
 import coterie.replication.membership.JoinResponse;
+import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.transport.PeerSettings;
@@ -40,6 +41,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -252,8 +254,15 @@ public final class Server {
                 settings.limits().valueBytes(),
                 settings.clients(),
                 node.memory(),
-                settings.security().access(),
+                settings.security().access().withHostNames(ownHostNames()),
                 spans);
+    }
+
+    private List<String> ownHostNames() {
+        return Stream.of(identity.http(), identity.peer(), ownAddress.http(), ownAddress.peer())
+                .filter(Objects::nonNull)
+                .map(HostPort::host)
+                .toList();
     }
 
     /**

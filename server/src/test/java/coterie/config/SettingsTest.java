@@ -338,4 +338,12 @@ class SettingsTest {
         assertThat(Settings.defaults().security().access())
                 .isEqualTo(new AccessPolicy(Secrets.NONE, false, false));
     }
+
+    @Test
+    void hostNamesHaveNoPortsOrPatterns() {
+        for (String name : List.of("db.example:8101", "*.example", "http://db.example")) {
+            assertThatThrownBy(() -> Settings.from(flag(Setting.HOST_NAMES, name)))
+                    .hasMessageContaining("--connections.host-names");
+        }
+    }
 }

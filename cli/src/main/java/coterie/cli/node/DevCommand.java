@@ -105,10 +105,8 @@ public final class DevCommand implements Subcommand {
         validateSize();
         Duration roundTrip = parseWanDelay();
         SettingSources sources = options.sources();
-        for (Setting setting : List.of(Setting.LOCAL_HOSTS, Setting.DYNAMODB_ECHO_OPTIONS)) {
-            if (!sources.has(setting)) {
-                sources.flag(setting, "true");
-            }
+        if (!sources.has(Setting.DYNAMODB_ECHO_OPTIONS)) {
+            sources.flag(Setting.DYNAMODB_ECHO_OPTIONS, "true");
         }
         Settings settings = Settings.from(sources);
         Logging.apply(settings.telemetry());

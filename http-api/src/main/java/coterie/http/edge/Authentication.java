@@ -95,6 +95,16 @@ public final class Authentication {
         return isDisabled() ? ANONYMOUS_ADMIN : credentials().get(Credential.ANONYMOUS);
     }
 
+    /** Whether the request may be served although it proves no identity. */
+    boolean mayBeAnonymous(HttpExchange exchange) {
+        if (anonymous() == null) {
+            return false;
+        }
+        // A bearer token is verified unless authentication is disabled.
+        String token = isDisabled() ? null : token(exchange);
+        return token == null || token.isEmpty();
+    }
+
     /**
      * Identifies the caller, or rejects the request. The callback runs immediately or later on the
      * request's event loop.

@@ -1,22 +1,17 @@
 package coterie.http.edge;
 
-import io.netty.util.NetUtil;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.HostAndPort;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects cross-origin requests from browsers. Other clients send neither of the headers that
  * identify such requests.
- *
- * @param localHostsOnly whether to reject public host names. After DNS rebinding to 127.0.0.1, a
- *     page has this node's origin, and only its {@code Host} header reveals it
  */
-public record BrowserGuard(boolean localHostsOnly) {
+public final class BrowserGuard {
 
     public static final CharSequence CONTENT_SECURITY_POLICY =
             HttpHeaders.createOptimized("Content-Security-Policy");
@@ -36,6 +31,8 @@ public record BrowserGuard(boolean localHostsOnly) {
      */
     static final CharSequence CONSOLE = HttpHeaders.createOptimized("Coterie-Console");
 
+    private BrowserGuard() {}
+
     /**
      * Keeps other origins from embedding a response as a script or an image. Over plain HTTP such a
      * request has no header by which it could be rejected.
@@ -47,7 +44,7 @@ public record BrowserGuard(boolean localHostsOnly) {
     /**
      * @throws RequestRejectedException if the request may come from a page of another origin
      */
-    void check(HttpServerRequest request) {
+    static void check(HttpServerRequest request) {
         String site = request.getHeader(SEC_FETCH_SITE);
         String origin = request.getHeader(HttpHeaders.ORIGIN);
         // A link from anywhere may open the console, whose page holds no data and cannot be framed.
@@ -72,13 +69,6 @@ public record BrowserGuard(boolean localHostsOnly) {
                             + "', but cross-origin requests are not allowed; a proxy must pass on"
                             + " the client's Host, including the port");
         }
-        HostAndPort host = localHostsOnly ? request.authority() : null;
-        if (host != null && !isLocal(host.host().toLowerCase(Locale.ROOT))) {
-            throw rejected(
-                    "Host is '"
-                            + host.host()
-                            + "', but must be an address or a local name while connections.local-hosts-only is true");
-        }
     }
 
     /** Browsers also send Origin for the console's own modules, which contain no data. */
@@ -90,15 +80,6 @@ public record BrowserGuard(boolean localHostsOnly) {
         return host != null
                 && (origin.equalsIgnoreCase("http://" + host)
                         || origin.equalsIgnoreCase("https://" + host));
-    }
-
-    /** An attacker cannot register any of these names in public DNS. */
-    private static boolean isLocal(String host) {
-        return NetUtil.isValidIpV4Address(host)
-                || host.startsWith("[")
-                || !host.contains(".")
-                || host.endsWith(".localhost")
-                || host.endsWith(".internal");
     }
 
     private static RequestRejectedException rejected(String detail) {

@@ -98,7 +98,8 @@ public final class HttpEdge {
         this.clientQuotas = new ClientQuotas(limits, memory, maxValueBytes, meters);
         RequestFilter filter =
                 new RequestFilter(
-                        new BrowserGuard(access.localHostsOnly()),
+                        access.hosts(),
+                        limits.trustedProxies(),
                         new Authentication(vertx, cluster, access.rootTokens(), meters),
                         new UnknownHeaders(headers));
         this.routes = new RouterBuilder(vertx, sinks, filter);

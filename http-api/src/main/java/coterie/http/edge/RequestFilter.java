@@ -5,20 +5,23 @@ import coterie.replication.membership.metadata.Grant;
 import io.vertx.core.http.HttpServerResponse;
 
 /**
- * The checks that every request passes before its endpoint: origin, header names, resource limits,
- * authentication and authorization.
+ * The checks that every request passes before its endpoint: origin, host, header names, resource
+ * limits, authentication and authorization.
  */
 public final class RequestFilter {
 
-    private final BrowserGuard browserGuard;
+    private final HostCheck hosts;
+    private final TrustedProxies proxies;
     private final Authentication authentication;
     private final UnknownHeaders unknownHeaders;
 
     RequestFilter(
-            BrowserGuard browserGuard,
+            HostCheck hosts,
+            TrustedProxies proxies,
             Authentication authentication,
             UnknownHeaders unknownHeaders) {
-        this.browserGuard = browserGuard;
+        this.hosts = hosts;
+        this.proxies = proxies;
         this.authentication = authentication;
         this.unknownHeaders = unknownHeaders;
     }
@@ -36,7 +39,10 @@ public final class RequestFilter {
             return;
         }
         exchange.framing().check(exchange.client());
-        browserGuard.check(exchange.request());
+        BrowserGuard.check(exchange.request());
+        if (needsHostCheck(exchange)) {
+            hosts.check(exchange.request().authority());
+        }
         RequestTarget target = RequestTarget.of(exchange.request().uri());
         Problem rejection = exchange.client().rejection();
         if (rejection != null) {
@@ -56,6 +62,14 @@ public final class RequestFilter {
         } else {
             serveIfAllowed(exchange, target, endpoint);
         }
+    }
+
+    /** Over TLS, a browser compares the page's name with the certificate. */
+    private boolean needsHostCheck(HttpExchange exchange) {
+        return hosts.isUnconditional()
+                || (!exchange.request().isSSL()
+                        && authentication.mayBeAnonymous(exchange)
+                        && !proxies.contains(exchange.request().connection().remoteAddress()));
     }
 
     private void serveIfAllowed(

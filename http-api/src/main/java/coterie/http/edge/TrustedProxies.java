@@ -1,6 +1,7 @@
 package coterie.http.edge;
 
 import io.netty.util.NetUtil;
+import io.vertx.core.net.SocketAddress;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.Arrays;
@@ -65,6 +66,14 @@ public record TrustedProxies(List<Network> networks) {
 
     private static BigInteger bits(InetAddress address) {
         return new BigInteger(1, address.getAddress());
+    }
+
+    boolean contains(SocketAddress peer) {
+        InetAddress address =
+                networks.isEmpty()
+                        ? null
+                        : NetUtil.createInetAddressFromIpAddressString(peer.hostAddress());
+        return address != null && contains(address);
     }
 
     boolean contains(InetAddress address) {

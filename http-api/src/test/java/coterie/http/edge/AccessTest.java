@@ -2,11 +2,14 @@ package coterie.http.edge;
 
 import static coterie.http.BadInputTest.assertProblem;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.Credential;
+import coterie.replication.membership.metadata.Grant;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.ring.ClusterId;
 import coterie.security.Secrets;
@@ -411,5 +414,39 @@ class AccessTest {
                                     .mapToInt(status))
                     .containsOnly(200);
         }
+    }
+
+    private static int statusForHost(ApiServer server, String host, String... headers) {
+        try (RawClient client = server.client()) {
+            String lines = Stream.of(headers).map(line -> line + "\r\n").collect(joining());
+            return client.send("GET /v1/node HTTP/1.1\r\nHost: " + host + "\r\n" + lines + "\r\n")
+                    .receive()
+                    .status();
+        }
+    }
+
+    @Test
+    void hostIsCheckedWheneverARequestNeedsNoToken() {
+        String page = "page.example:8101";
+        assertThat(statusForHost(api, page)).isEqualTo(403);
+        assertThat(statusForHost(api, page, "Authorization: Bearer any")).isEqualTo(403);
+        assertThat(statusForHost(api, page, "X-Forwarded-For: 127.0.0.1")).isEqualTo(403);
+        for (String host :
+                List.of("n1:8101", "localhost.", "db.ns.svc", "db.ns.svc.cluster.local")) {
+            assertThat(statusForHost(api, host)).as(host).isEqualTo(200);
+        }
+
+        String token = createToken("ops", "admin");
+        assertThat(statusForHost(api, page)).isEqualTo(401);
+        assertThat(statusForHost(api, page, token)).isEqualTo(200);
+
+        api.store.commit(
+                new Command.AddCredential(
+                        new Credential(Credential.ANONYMOUS, "", List.of(Grant.parse("read")))));
+        assertThat(statusForHost(api, page)).isEqualTo(403);
+        assertThat(statusForHost(api, page, "Authorization: Basic YTpi")).isEqualTo(403);
+        assertThat(statusForHost(api, page, "Authorization: AWS4-any")).isEqualTo(403);
+        assertThat(statusForHost(api, page, "Authorization: Bearer any")).isEqualTo(401);
+        assertThat(statusForHost(api, page, token)).isEqualTo(200);
     }
 }

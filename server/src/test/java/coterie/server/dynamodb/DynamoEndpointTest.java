@@ -16,6 +16,7 @@ import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.http.RawClient.Response;
 import coterie.http.edge.AccessPolicy;
+import coterie.http.edge.HostCheck;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.membership.metadata.Command;
@@ -32,6 +33,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -64,7 +66,11 @@ class DynamoEndpointTest {
         ApiServer server =
                 new ApiServer(
                         ApiServer.limits(LIMIT_BYTES),
-                        new AccessPolicy(Secrets.NONE, true, false, new AccessKeys(keys)));
+                        new AccessPolicy(
+                                Secrets.NONE,
+                                new HostCheck(Set.of(), true),
+                                false,
+                                new AccessKeys(keys)));
         server.store.commit(new Command.SetStrongCopies(3));
         server.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         server.mount((edge, dependencies) -> new DynamoEndpoint(this::execute, edge, dependencies));
