@@ -417,6 +417,11 @@ public final class ApiClient {
         return getJson("/v1/node").at("/strong/inUse").asBoolean();
     }
 
+    /** The caller's name and roles. Both are missing if an older node lacks the route. */
+    public JsonNode caller() {
+        return ResponseJson.parse(get("/v1/caller").requireSuccessOrNotFound().body());
+    }
+
     /**
      * Fails unless the caller has the role on all buckets, so that a command does not stop halfway.
      */

@@ -10,6 +10,7 @@ import coterie.cli.options.ClientOptions;
 import coterie.cli.output.PlanText;
 import coterie.config.FileProblem;
 import coterie.http.document.ClusterDocument;
+import coterie.http.edge.Authentication;
 import coterie.server.BackupFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -202,10 +203,11 @@ public final class BackupAllCommand implements Subcommand {
     private void backUp(BackupStore root, BackupStore store, StopSignal stop)
             throws IOException, InterruptedException {
         store.prepareForBackup();
+        BackupWriter.Mode[] modes = modes();
         try (BackupWorkspace workspace = workspaceFor(root)) {
             stop.guard(workspace);
             Download download = downloadWithRetries(workspace.directory());
-            BackupManifest manifest = merge(download.files(), store, workspace);
+            BackupManifest manifest = merge(download.files(), store, workspace, modes);
             System.out.println(
                     (keepLast == null ? location : store.describe("")) + ": " + describe(manifest));
             if (!manifest.gaps().isEmpty()) {
@@ -228,7 +230,10 @@ public final class BackupAllCommand implements Subcommand {
     }
 
     private BackupManifest merge(
-            List<Path> downloaded, BackupStore store, BackupWorkspace workspace)
+            List<Path> downloaded,
+            BackupStore store,
+            BackupWorkspace workspace,
+            BackupWriter.Mode[] modes)
             throws IOException {
         String id = UUID.randomUUID().toString();
         List<Path> files = downloaded;
@@ -243,7 +248,7 @@ public final class BackupAllCommand implements Subcommand {
         }
         try {
             Path mergeDirectory = Files.createDirectory(workspace.directory().resolve("merge"));
-            return BackupWriter.write(id, backups, store, mergeDirectory, modes());
+            return BackupWriter.write(id, backups, store, mergeDirectory, modes);
         } catch (ProblemException incomplete) {
             // They may be the last copy of a cluster that is losing data.
             throw keepsNodeBackups
@@ -261,6 +266,9 @@ public final class BackupAllCommand implements Subcommand {
         }
         if (keepLast != null) {
             modes.add(BackupWriter.Mode.VERIFY);
+        }
+        if (client.client().caller().path("name").asText().equals(Authentication.ROOT.name())) {
+            modes.add(BackupWriter.Mode.ROOT_TOKEN);
         }
         return modes.toArray(BackupWriter.Mode[]::new);
     }

@@ -68,16 +68,21 @@ record BackupManifest(
                 false);
     }
 
-    /** What protects the data from callers without a role, and from former holders of locks. */
-    record Safeguards(List<Token> tokens, long fencingFloor) {
+    /**
+     * What protects the data from callers without a role, and from former holders of locks.
+     *
+     * @param rootToken whether the backup was taken with a root token; false before 0.10
+     */
+    record Safeguards(List<Token> tokens, long fencingFloor, boolean rootToken) {
         Safeguards {
             tokens = List.copyOf(tokens);
         }
 
-        static Safeguards of(ClusterMetadata metadata) {
+        static Safeguards of(ClusterMetadata metadata, boolean rootToken) {
             return new Safeguards(
                     metadata.credentials().values().stream().map(Token::of).toList(),
-                    metadata.strong().fencingFloor());
+                    metadata.strong().fencingFloor(),
+                    rootToken);
         }
     }
 

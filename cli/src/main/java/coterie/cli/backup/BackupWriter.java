@@ -40,7 +40,9 @@ final class BackupWriter implements BackupReader.ItemVisitor {
         /** Records missing data in the manifest instead of failing. */
         ALLOW_GAPS,
         /** Reads the stored files back before the manifest completes the backup. */
-        VERIFY
+        VERIFY,
+        /** Records that the cluster has a root token, which its metadata does not show. */
+        ROOT_TOKEN
     }
 
     BackupWriter(BackupUpload upload, BackupGaps gaps) {
@@ -72,7 +74,12 @@ final class BackupWriter implements BackupReader.ItemVisitor {
                         "coterie: warning: keys with a corrupt copy: " + writer.corruptCopyCount);
             }
             BackupManifest manifest =
-                    manifest(id, nodeBackups, reader, upload.finishFiles())
+                    manifest(
+                                    id,
+                                    nodeBackups,
+                                    reader,
+                                    upload.finishFiles(),
+                                    List.of(modes).contains(Mode.ROOT_TOKEN))
                             .withGaps(gaps.describe());
             if (List.of(modes).contains(Mode.VERIFY)) {
                 verify(store, manifest.files());
@@ -101,7 +108,11 @@ final class BackupWriter implements BackupReader.ItemVisitor {
     }
 
     private static BackupManifest manifest(
-            String id, List<BackupFile> nodeBackups, BackupReader reader, List<StoredFile> files) {
+            String id,
+            List<BackupFile> nodeBackups,
+            BackupReader reader,
+            List<StoredFile> files,
+            boolean hasRootToken) {
         SortedMap<String, TableDefinition> tables = new TreeMap<>();
         for (Table table : reader.tables()) {
             tables.put(table.name(), TableDefinition.of(table));
@@ -121,7 +132,7 @@ final class BackupWriter implements BackupReader.ItemVisitor {
                 ExportDocuments.allProperties(reader.metadata().buckets()),
                 tables,
                 files,
-                BackupManifest.Safeguards.of(reader.metadata()),
+                BackupManifest.Safeguards.of(reader.metadata(), hasRootToken),
                 List.of(),
                 reader.metadata().isStrictByDefault());
     }

@@ -45,9 +45,10 @@ final class ClusterRestore {
 
     /**
      * @param addsOnlyMissing whether the targets may have data, which is kept
+     * @param allowsOpen whether protected data may become readable without an access token
      */
-    record Options(boolean addsOnlyMissing, boolean restoresTokens) {
-        static final Options DEFAULT = new Options(false, false);
+    record Options(boolean addsOnlyMissing, boolean restoresTokens, boolean allowsOpen) {
+        static final Options DEFAULT = new Options(false, false, false);
     }
 
     private interface Step<T> {
@@ -74,6 +75,10 @@ final class ClusterRestore {
      */
     void run(TargetCluster cluster, Path work, Options options)
             throws IOException, InterruptedException {
+        SafeguardRestore safeguards = new SafeguardRestore(cluster, manifest);
+        if (!options.allowsOpen() && !options.restoresTokens()) {
+            safeguards.requireProtection(selection, "nothing was changed");
+        }
         try (RestoreDirectory directory =
                 new RestoreDirectory(work, manifest.id(), cluster.id(), selection)) {
             plan(cluster, directory, options.addsOnlyMissing());
@@ -91,9 +96,7 @@ final class ClusterRestore {
             } catch (ProblemException e) {
                 throw e.withSuffix("\nNothing was changed.");
             }
-            repeat(
-                    "access and fencing tokens",
-                    () -> new SafeguardRestore(cluster, manifest).run(options.restoresTokens()));
+            repeat("access and fencing tokens", () -> safeguards.run(selection, options));
             prepare(cluster);
             load(directory, files.stream().mapToLong(StoredFile::bytes).sum());
             printSummary();

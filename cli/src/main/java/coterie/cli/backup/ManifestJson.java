@@ -113,6 +113,9 @@ final class ManifestJson {
         if (tree instanceof ObjectNode object && !object.has("safeguards")) {
             object.putNull("safeguards");
         }
+        if (tree.path("safeguards") instanceof ObjectNode object && !object.has("rootToken")) {
+            object.put("rootToken", false);
+        }
         // Version 0.4.0 stored no backup with gaps.
         if (tree instanceof ObjectNode object && !object.hasNonNull("gaps")) {
             object.putArray("gaps");

@@ -84,6 +84,13 @@ public final class RestoreAllCommand implements Subcommand {
     private boolean restoresTokens;
 
     @Option(
+            names = "--allow-open",
+            description =
+                    "restore data that needed an access token, even if anybody can read it in this"
+                            + " cluster")
+    private boolean allowsOpen;
+
+    @Option(
             names = "--work",
             paramLabel = "DIR",
             description =
@@ -124,7 +131,8 @@ public final class RestoreAllCommand implements Subcommand {
                     .run(
                             TargetCluster.connect(client.memberClients(api), allowsMissingMembers),
                             work == null ? RestoreDirectory.defaultParent(System.getenv()) : work,
-                            new ClusterRestore.Options(addsOnlyMissing, restoresTokens));
+                            new ClusterRestore.Options(
+                                    addsOnlyMissing, restoresTokens, allowsOpen));
             requireNoGaps(manifest, "the restore has finished");
             return 0;
         }

@@ -8,10 +8,12 @@ import coterie.cli.api.ResponseJson;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.config.Setting;
 import coterie.config.SettingSources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -99,7 +101,7 @@ class SafeguardRestoreTest {
         for (String name : List.of("first", "second")) {
             try (EmbeddedCluster cluster = start(name)) {
                 assertThat(nextFencingToken(cluster.api(0))).isOne();
-                assertThat(restore(cluster).err())
+                assertThat(restore(cluster, "--allow-open").err())
                         .contains("without an access token", "2 access tokens");
                 send(cluster.api(0), "POST", "/v1/cluster/fencing-floor", "{\"floor\":0}")
                         .requireSuccess();
@@ -220,6 +222,75 @@ class SafeguardRestoreTest {
             assertThat(send(api, "PUT", "/v1/kv-restore/pay/ann", "[{\"delete\":true}]").status())
                     .isEqualTo(409);
             assertThat(api.get("/v1/kv/pay/ann").status()).isEqualTo(300);
+        }
+    }
+
+    private static void assertStaysEmpty(CliResult result, ApiClient cluster) {
+        assertThat(result.status()).as(result.err()).isOne();
+        assertThat(result.err()).contains("without an access token", "'pay'", "--allow-open");
+        assertThat(cluster.get("/v1/kv/pay/ann").status()).isEqualTo(404);
+    }
+
+    @Test
+    void protectedDataIsNotRestoredWhereItWouldBeOpen() throws Exception {
+        try (EmbeddedCluster cluster = start("open")) {
+            CliResult result = restore(cluster);
+            assertStaysEmpty(result, cluster.api(0));
+            assertThat(result.err()).contains("--tokens");
+            assertThat(nextFencingToken(cluster.api(0))).isOne();
+
+            String own =
+                    option(
+                            cluster.run(0, "token", "create", "own", "--role=admin")
+                                    .assertSuccess());
+            cluster.run(0, "token", "create", "anonymous", "--role=read:pay", own).assertSuccess();
+            assertStaysEmpty(restore(cluster, own), cluster.api(0));
+            assertStaysEmpty(restore(cluster, own, "--tokens"), cluster.api(0));
+
+            restore(cluster, own, "--bucket=pay", "--as=closed").assertSuccess();
+        }
+    }
+
+    @Test
+    void aBackupRemembersThatOnlyARootTokenProtectedItsCluster() throws Exception {
+        String token = "r".repeat(32);
+        Path file = Files.writeString(directory.resolve("root-token"), token);
+        Path saved = directory.resolve("root-backup");
+        SettingSources settings =
+                new SettingSources().flag(Setting.ROOT_TOKEN_FILE, file.toString());
+        try (EmbeddedCluster source = new EmbeddedCluster(directory.resolve("root"), 1, settings)) {
+            send(as(token, source), "PUT", "/v1/kv/pay/ann", "1").requireSuccess();
+            source.run(0, "backup-all", saved, option(token)).assertSuccess();
+        }
+        try (EmbeddedCluster target = start("rootless")) {
+            CliResult result = target.run(0, "restore-all", saved, "--work", directory);
+
+            assertStaysEmpty(result, target.api(0));
+            assertThat(result.err()).contains("token create").doesNotContain("--tokens");
+        }
+    }
+
+    @Test
+    void backupsAndExportsAreOnlyForTheirOwner() throws IOException {
+        Path converted = directory.resolve("private");
+        CliResult.run(
+                        "export-all",
+                        converted.toString(),
+                        "--from-backups=" + directory.resolve("n1.zip"))
+                .assertSuccess();
+        for (Path root :
+                List.of(
+                        backup,
+                        directory.resolve("n1.zip"),
+                        directory.resolve("dump"),
+                        converted)) {
+            try (Stream<Path> paths = Files.walk(root)) {
+                for (Path path : paths.toList()) {
+                    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
+                            .as(path.toString())
+                            .endsWith("------");
+                }
+            }
         }
     }
 }
