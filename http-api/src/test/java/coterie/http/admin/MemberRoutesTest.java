@@ -202,7 +202,7 @@ class MemberRoutesTest {
             large.store.commit(new Command.Upgrade(ClusterVersion.LATEST, Epoch.FIRST));
             String removal = removalUnrelatedToN3(large).replace("?force=true", "");
             large.store.unreachableMembers =
-                    List.of(new NodeId("n3"), new NodeId(removal.split("/")[4]));
+                    List.of(new NodeId("n3"), new NodeId(removal.split("/", -1)[4]));
 
             assertProblem(large.request("POST", removal), 409, "conflict", "--without n3");
             assertThat(large.request("POST", removal + "?without=n3").status()).isEqualTo(202);

@@ -232,7 +232,7 @@ public final class ClusterSafety {
             findings.add(new Finding.SingleCopy());
         }
         int withoutMajority = 0;
-        SortedSet<NodeId> missing = new TreeSet<>();
+        Set<NodeId> missing = new TreeSet<>();
         for (Partition partition : partitions) {
             List<NodeId> replicas = partition.first(n);
             if (2 * partition.countHealthy(replicas) <= n) {

@@ -608,7 +608,9 @@ final class PlainOracle {
                 candidates.addAll(fallbacks(ring, key, state));
             }
             // After w was raised, a read must also find the writes of the earlier w.
-boolean mayLackEarlierQuorum = !isSloppy && bucket.quorumChange().isInProgress()
+            boolean mayLackEarlierQuorum =
+                    !isSloppy
+                            && bucket.quorumChange().isInProgress()
                             && !healthy.containsAll(
                                     PlainTimeline.primaries(ring, key, largestN(bucket)));
             if (mayLackEarlierQuorum

@@ -107,14 +107,14 @@ class RingChangeSafetyTest {
     void everyCourseOfEveryChangeIsSafeOnlyWithAllReplicas() {
         Change[] kinds = Change.values();
         Course[] courses = Course.values();
-        for (long seed : Seeds.fromPropertyOrFirst(kinds.length * courses.length)) {
+        for (long seed : Seeds.fromPropertyOrFirst((long) kinds.length * courses.length)) {
             Change kind = kinds[(int) (seed % kinds.length)];
             Course course = courses[(int) (seed / kinds.length % courses.length)];
             try {
                 run(seed, kind, course);
             } catch (AssertionError e) {
                 throw new AssertionError(
-                        "-Dseeds=%d, %s %s: %s".formatted(seed, kind, course, e.getMessage()), e);
+                        "-Dseeds=" + seed + ", " + kind + " " + course + ": " + e.getMessage(), e);
             }
         }
     }
