@@ -34,7 +34,9 @@ class PurityTest {
         "coterie.storage.lmdb..", "coterie.replication.transport"
     };
 
-    private static final String STORAGE_ENGINE_PACKAGE = "coterie.storage.core";
+    private static final String[] SHARED_STATE_PACKAGES = {
+        "coterie.storage.core", "coterie.storage.memory"
+    };
 
     private static final String ALLOWED_CONCURRENCY_TYPES =
             "java\\.util\\.concurrent\\."
@@ -83,7 +85,7 @@ class PurityTest {
     void coreUsesNoThreadsLocksOrExecutors() {
         noCoreClasses()
                 .and()
-                .resideOutsideOfPackage(STORAGE_ENGINE_PACKAGE)
+                .resideOutsideOfPackages(SHARED_STATE_PACKAGES)
                 .should()
                 .dependOnClassesThat(concurrencyTypes())
                 .orShould()
@@ -99,14 +101,14 @@ class PurityTest {
     }
 
     /**
-     * Other threads read the engine's state, so it may use locks, atomics and concurrent
-     * collections.
+     * Several threads share the state of the engine and the memory quotas, so these may use locks,
+     * atomics and concurrent collections.
      */
     @Test
     void storageEngineUsesNoThreadsOrExecutors() {
         noClasses()
                 .that()
-                .resideInAPackage(STORAGE_ENGINE_PACKAGE)
+                .resideInAnyPackage(SHARED_STATE_PACKAGES)
                 .should()
                 .dependOnClassesThat(
                         concurrencyTypes().and(not(nameMatching(ALLOWED_CONCURRENCY_TYPES))))

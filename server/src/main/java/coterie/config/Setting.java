@@ -142,8 +142,8 @@ public enum Setting {
             "limits.bytes",
             Topic.LIMITS,
             Range.atLeast(1 << 20, "`auto`, or at least `1MiB`").withDefault("auto"),
-            "the maximum bytes in flight, separately for headers, bodies, records and responses;"
-                    + " auto is a quarter of the heap"),
+            "the maximum bytes in flight for each use, such as bodies or responses, which share"
+                    + " twice that; auto is a sixth of the heap"),
     LIMITS_CLIENT_PERCENT(
             "limits.client-percent",
             Topic.LIMITS,

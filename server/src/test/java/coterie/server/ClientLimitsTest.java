@@ -209,7 +209,9 @@ class ClientLimitsTest {
 
             assertProblem(api.request("GET", "/v1/kv/b/k"), 429, "overloaded", "response bytes");
             assertThat(api.request("GET", "/openapi.json").status()).isEqualTo(429);
-            assertThat(other.request("GET", "/v1/kv/b/k").status()).isEqualTo(200);
+            assertThat(other.request("GET", "/openapi.json").status()).isEqualTo(200);
+            // A second copy of the large value does not fit into the node's limit.
+            assertProblem(other.request("GET", "/v1/kv/b/k"), 429, "overloaded", "the node");
             stalledReader.reset();
             awaitGauge(api, "held.bytes", bytes -> bytes == 0);
         }

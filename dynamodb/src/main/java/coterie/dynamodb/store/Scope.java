@@ -276,7 +276,7 @@ public final class Scope {
     }
 
     private static DynamoException error(Failure failure) {
-        return failure instanceof Failure.Overloaded
+        return failure.isOverload()
                 ? new DynamoException(
                         ErrorType.THROTTLING, "The node is overloaded; nothing was changed")
                 : serverError(failure);

@@ -64,7 +64,8 @@ public final class BodyReader {
             BiConsumer<byte[], BodyReader> onBody) {
         this.isParsed = isParsed;
         this.exchange = exchange;
-        this.limitBytes = limitBytes;
+        // A body that exceeds the entire quota could exhaust the heap by itself.
+        this.limitBytes = (int) Math.min(limitBytes, exchange.sender().quotas().bytesIn().limit());
         this.onBody = onBody;
     }
 
@@ -90,13 +91,11 @@ public final class BodyReader {
      */
     public static void readAndRetain(
             HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
-        // A body that exceeds the entire quota could exhaust the heap by itself.
-        long quotaBytes = exchange.sender().quotas().bytesIn().limit();
-        new BodyReader(exchange, (int) Math.min(limitBytes, quotaBytes), true, onBody).start();
+        new BodyReader(exchange, limitBytes, true, onBody).start();
     }
 
-    /** Like {@link #readAndRetain}, for a body that is stored as it is. */
-    public static void readValue(
+    /** Like {@link #readAndRetain}, but reserves only the body itself. */
+    public static void readUnparsed(
             HttpExchange exchange, int limitBytes, BiConsumer<byte[], BodyReader> onBody) {
         new BodyReader(exchange, limitBytes, false, onBody).start();
     }
@@ -300,6 +299,11 @@ public final class BodyReader {
         exchange.sender().quotas().bytesIn().release(reservedBytes);
         reservedBytes = 0;
         capacityBytes = 0;
+        bytes = EMPTY;
+    }
+
+    /** Lets the body be collected once it is parsed. What it was parsed into still counts. */
+    void dropBytes() {
         bytes = EMPTY;
     }
 

@@ -40,6 +40,7 @@ public final class Offload {
                 work,
                 result -> {
                     try {
+                        body.dropBytes();
                         exchange.requireAccess();
                         onParsed.accept(result.get());
                     } catch (RuntimeException | Error e) {

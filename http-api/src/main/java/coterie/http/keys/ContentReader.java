@@ -56,7 +56,7 @@ public final class ContentReader {
      */
     void read(HttpExchange exchange, BiConsumer<Content, BodyReader> onContent) {
         String contentType = contentType(exchange);
-        BodyReader.readValue(
+        BodyReader.readUnparsed(
                 exchange,
                 maxValueBytes,
                 (body, reader) -> onContent.accept(new Content(contentType, body), reader));

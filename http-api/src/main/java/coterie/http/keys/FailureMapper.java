@@ -4,7 +4,6 @@ import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
-import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.KeyWrite;
 import coterie.ring.Key;
 import coterie.storage.Change;
@@ -33,7 +32,7 @@ final class FailureMapper {
      */
     static Problem problem(Failure failure, boolean isWrite) {
         return switch (failure) {
-            case Failure.QuorumNotMet notMet when isOnlyOverloaded(notMet) -> Problem.overloaded();
+            case Failure.QuorumNotMet notMet when notMet.isOverload() -> Problem.overloaded();
             case Failure.QuorumNotMet notMet -> quorumNotMet(notMet, isWrite);
             case Failure.InvalidQuorum invalid -> invalidQuorum(invalid);
             case Failure.Overloaded _ -> Problem.overloaded();
@@ -97,18 +96,6 @@ final class FailureMapper {
                                         + "', which other transactions held")
                         .withKey(key);
         return isWrite ? problem.with("outcome", "unknown") : problem;
-    }
-
-    /** Whether the request had no effect, and only because replicas have shed it. */
-    private static boolean isOnlyOverloaded(Failure.QuorumNotMet notMet) {
-        List<ReplicaState> failed =
-                notMet.replicas().stream()
-                        .map(Failure.ReplicaReport::state)
-                        .filter(state -> state != ReplicaState.OK && state != ReplicaState.PENDING)
-                        .distinct()
-                        .toList();
-        return notMet.outcome() == Failure.Outcome.NOTHING_DONE
-                && failed.equals(List.of(ReplicaState.OVERLOADED));
     }
 
     private static Problem quorumNotMet(Failure.QuorumNotMet notMet, boolean isWrite) {

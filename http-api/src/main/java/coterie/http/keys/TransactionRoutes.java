@@ -218,6 +218,9 @@ public record TransactionRoutes(
                     Offload.render(
                             exchange,
                             snapshot.values().values().stream()
+                                    .mapToLong(found -> found.content().sizeBytes())
+                                    .sum(),
+                            snapshot.values().values().stream()
                                     .mapToLong(found -> found.content().heapBytes())
                                     .sum(),
                             () -> ObjectDocument.toJson(requestedKeys, snapshot.values()),

@@ -42,6 +42,19 @@ public sealed interface Failure
             return replicas.stream().anyMatch(report -> report.state() == ReplicaState.DATA_LOST);
         }
 
+        @Override
+        public boolean isOverload() {
+            List<ReplicaState> failed =
+                    replicas.stream()
+                            .map(ReplicaReport::state)
+                            .filter(state ->
+                                    state != ReplicaState.OK && state != ReplicaState.PENDING)
+                            .distinct()
+                            .toList();
+            return outcome == Outcome.NOTHING_DONE
+                    && failed.equals(List.of(ReplicaState.OVERLOADED));
+        }
+
         /** Also true if a replica that has not been heard may still have the data. */
         public boolean mayHaveLostData() {
             return hasLostData()
@@ -174,4 +187,9 @@ public sealed interface Failure
      * unknown.
      */
     record Contended(Key key) implements Failure {}
+
+    /** Whether the request had no effect, and only because nodes have shed it. */
+    default boolean isOverload() {
+        return this instanceof Overloaded;
+    }
 }

@@ -15,6 +15,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.StorageEngine;
+import coterie.storage.memory.Quota;
 import coterie.storage.version.Value;
 import java.util.List;
 import java.util.function.Consumer;
@@ -114,6 +115,14 @@ public final class ShardContext {
                 : millis
                         + settings.repair().tombstoneMinAgeMillis()
                         + node.clock().steppedAheadMillis();
+    }
+
+    /**
+     * For results that are being collected, which must not keep their own reads from getting
+     * memory.
+     */
+    public Quota responseMemory() {
+        return node.memory().responses();
     }
 
     public RecordMemoryUsage recordMemory() {

@@ -63,6 +63,7 @@ final class AcceptorPoll extends Operation<Void>
     private final long startedAtNanos;
     private int pendingReplies;
     private long replyBytes;
+    private boolean hasDroppedReply;
     private boolean isVote;
 
     AcceptorPoll(
@@ -108,6 +109,13 @@ final class AcceptorPoll extends Operation<Void>
                         null,
                         collector)
                 .sendTo(StrongPlacement.acceptorSet(shard, key).members(), _ -> query);
+    }
+
+    /** Whether this node, or most of the queried replicas, had no memory for a value. */
+    boolean isShed() {
+        return hasDroppedReply
+                || 2 * Collections.frequency(replicaStates.values(), ReplicaState.OVERLOADED)
+                        > replicaStates.size();
     }
 
     /** A live view of the state of each queried replica. */
@@ -183,6 +191,7 @@ final class AcceptorPoll extends Operation<Void>
                 && !tryReserveReply(stateReply.state())) {
             // Memory is reserved only now, because background tasks cannot know a register's size
             // before they read it.
+            hasDroppedReply = true;
             onFailed(from, ReplicaState.OVERLOADED);
         } else if (!hasEnded()) {
             replicaStates.put(from, stateOf(reply.result()));

@@ -129,12 +129,13 @@ final class IdempotentWrite {
                         onResult(earlierResult, states);
                     }
                 };
-        proposers.tryQuorumRead(
-                archiveKey,
-                new Proposal(read, outcome -> onArchiveRead.onResult(outcome, Map.of())),
-                remainingNanos(),
-                null,
-                (_, _) -> {},
-                () -> proposers.propose(archiveKey, read, remainingNanos(), onArchiveRead));
+        proposers
+                .newQuorumRead(
+                        archiveKey,
+                        new Proposal(read, outcome -> onArchiveRead.onResult(outcome, Map.of())),
+                        remainingNanos(),
+                        null,
+                        () -> proposers.propose(archiveKey, read, remainingNanos(), onArchiveRead))
+                .start();
     }
 }

@@ -158,6 +158,10 @@ final class KeyProposer implements Proposer.Port {
                         PeerMonitor.UNRESPONSIVE_AFTER_NANOS,
                         owner.traceOf(key),
                         () -> proposer.proposeWithFreshState(proposal))
+                .withOverloadListener(states -> {
+                    replicaStates = states;
+                    proposer.withdraw(proposal);
+                })
                 .start();
     }
 

@@ -23,7 +23,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,24 +85,21 @@ final class Proposers implements KeyProposer.Owner {
                 .propose(operation, timeoutNanos, listener);
     }
 
-    /** Completes a proposal without a Paxos round if possible; see {@link StrongRead}. */
-    void tryQuorumRead(
+    /** Creates a read that completes a proposal without a Paxos round if possible. */
+    StrongRead newQuorumRead(
             Key key,
             Proposal proposal,
             long timeoutNanos,
             @Nullable RequestTrace trace,
-            ObjLongConsumer<Version> onVersionAge,
             Runnable onRoundNeeded) {
-        new StrongRead(
-                        shard,
-                        replica,
-                        key,
-                        proposal,
-                        PeerMonitor.fallbackDelayNanos(timeoutNanos),
-                        trace,
-                        onRoundNeeded)
-                .withAgeListener(onVersionAge)
-                .start();
+        return new StrongRead(
+                shard,
+                replica,
+                key,
+                proposal,
+                PeerMonitor.fallbackDelayNanos(timeoutNanos),
+                trace,
+                onRoundNeeded);
     }
 
     /**

@@ -117,18 +117,21 @@ final class StrongCoordinator {
                                 listener.accept(toOutcome(request, outcome, Map.of()));
                             }
                         });
-        proposers.tryQuorumRead(
-                request.key(),
-                proposal,
-                request.timeoutNanos(),
-                request.trace(),
-                onVersionAge,
-                () ->
-                        read(
-                                withDeadline(deadline, request),
-                                hasDistantProposer(request.key()) ? 0 : readAttempts - 1,
-                                onVersionAge,
-                                listener));
+        proposers
+                .newQuorumRead(
+                        request.key(),
+                        proposal,
+                        request.timeoutNanos(),
+                        request.trace(),
+                        () ->
+                                read(
+                                        withDeadline(deadline, request),
+                                        hasDistantProposer(request.key()) ? 0 : readAttempts - 1,
+                                        onVersionAge,
+                                        listener))
+                .withAgeListener(onVersionAge)
+                .withOverloadListener(_ -> listener.accept(Failure.Overloaded.OVERLOADED))
+                .start();
     }
 
     /**

@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.AcceptorReply;
@@ -11,6 +12,8 @@ import coterie.replication.strong.register.Version;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +30,7 @@ final class StrongRead implements AcceptorPoll.Listener {
     private final AcceptorPoll poll;
     private final Runnable onRoundNeeded;
     private ObjLongConsumer<Version> ageListener = (_, _) -> {};
+    private Consumer<Map<NodeId, ReplicaState>> overloadListener;
     private List<NodeId> remainingReplicas = List.of();
     private int replies;
 
@@ -48,6 +52,7 @@ final class StrongRead implements AcceptorPoll.Listener {
                 new QuorumRead(
                         acceptors, proposal, shard.clusterClock()::trustedMillisOrRequestGrant);
         this.onRoundNeeded = onRoundNeeded;
+        this.overloadListener = _ -> onRoundNeeded.run();
         this.poll = new AcceptorPoll(shard, localReplica, key, timeoutNanos, trace, this);
     }
 
@@ -57,6 +62,15 @@ final class StrongRead implements AcceptorPoll.Listener {
      */
     StrongRead withAgeListener(ObjLongConsumer<Version> listener) {
         ageListener = listener;
+        return this;
+    }
+
+    /**
+     * Sets a listener that runs instead of a round if there was no memory for the value. A round
+     * would need several more copies of it.
+     */
+    StrongRead withOverloadListener(Consumer<Map<NodeId, ReplicaState>> listener) {
+        overloadListener = listener;
         return this;
     }
 
@@ -110,6 +124,11 @@ final class StrongRead implements AcceptorPoll.Listener {
     /** Notifies in a separate task, because the proposer may be in the middle of a state change. */
     @Override
     public void onFinished() {
-        shard.environment().schedule(0, onRoundNeeded);
+        shard.environment()
+                .schedule(
+                        0,
+                        poll.isShed()
+                                ? () -> overloadListener.accept(poll.replicaStates())
+                                : onRoundNeeded);
     }
 }

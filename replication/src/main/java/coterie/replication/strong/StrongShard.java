@@ -72,7 +72,7 @@ public final class StrongShard {
                         new TransactionEnvironment(
                                 shard.environment(),
                                 shard::recordEvent,
-                                shard.recordMemory().quota(),
+                                shard.responseMemory(),
                                 shard::executeTransactionStep),
                         proposers::nextVersion);
         this.coordinator = new StrongCoordinator(shard, proposers, transactions.cleanup());

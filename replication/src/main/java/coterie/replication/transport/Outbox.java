@@ -255,7 +255,7 @@ final class Outbox {
         for (int left = bytes; left > 0; ) {
             ByteBuffer part = backlog.element();
             int length = Math.min(left, part.remaining());
-            target.writeBytes(part.array(), part.position(), length);
+            target.writeBytes(part.array(), part.arrayOffset() + part.position(), length);
             part.position(part.position() + length);
             left -= length;
             if (!part.hasRemaining()) {

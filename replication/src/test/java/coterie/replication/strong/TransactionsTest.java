@@ -32,6 +32,7 @@ import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
 import coterie.storage.RegisterRowScan;
+import coterie.storage.memory.Quota;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
@@ -383,6 +384,9 @@ class TransactionsTest {
         cluster.setMessageFilter((_, message) ->
                 !(message instanceof RegisterRequest.AcceptorCall acceptorCall
                         && acceptorCall.key().equals(key("d"))));
+        Quota responses = cluster.node("n1").memory().responses();
+        long heldByOthers = responses.limit() - (32 << 20);
+        responses.forceAcquire(heldByOthers);
         List<Class<?>> outcomes = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
             cluster.node("n1")
@@ -399,6 +403,7 @@ class TransactionsTest {
         assertThat(outcomes)
                 .hasSize(6)
                 .contains(Failure.Overloaded.class, SnapshotOutcome.Taken.class);
+        assertThat(responses.used()).isEqualTo(heldByOthers);
         assertThat(snapshot("a", "b", "c", "d")).isInstanceOf(SnapshotOutcome.Taken.class);
     }
 

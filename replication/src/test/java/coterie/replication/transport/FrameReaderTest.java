@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.memory.Quota;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -67,6 +68,41 @@ class FrameReaderTest {
         reader.setLimit(HUGE_FRAME_BYTES);
         reader.read(header(HUGE_FRAME_BYTES).appendBytes(new byte[100]), (_, _, _) -> false);
         assertThat(reader.bufferCapacity()).isEqualTo(FrameReader.HANDSHAKE_LIMIT_BYTES);
+    }
+
+    @Test
+    void largeFrameIsDiscardedWithoutMemoryAndLaterFramesAreRead() throws Exception {
+        int length = FrameReader.MIN_RESERVED_BYTES;
+        Quota memory = new Quota("message bytes", 4L * length);
+        FrameReader reader = new FrameReader();
+        reader.setLimit(HUGE_FRAME_BYTES);
+        reader.countAgainst(memory);
+        List<String> events = new ArrayList<>();
+        FrameReader.FrameHandler handler =
+                new FrameReader.FrameHandler() {
+                    @Override
+                    public boolean onFrame(byte[] bytes, int offset, int frameLength) {
+                        return events.add(frameLength + " bytes");
+                    }
+
+                    @Override
+                    public void onDiscarded(byte[] bytes, int offset, int received) {
+                        events.add("discarded");
+                    }
+                };
+        Buffer stream =
+                header(length).appendBytes(new byte[length]).appendInt(3).appendBytes(new byte[3]);
+
+        for (long heldByOthers : List.of(memory.limit(), 0L)) {
+            memory.forceAcquire(heldByOthers);
+            for (int i = 0; i < stream.length(); i += 1_000) {
+                reader.read(stream.getBuffer(i, Math.min(stream.length(), i + 1_000)), handler);
+            }
+            memory.release(heldByOthers);
+            assertThat(memory.used()).isZero();
+        }
+
+        assertThat(events).containsExactly("discarded", "3 bytes", length + " bytes", "3 bytes");
     }
 
     @Test

@@ -102,7 +102,8 @@ public final class DynamoEndpoint implements RpcApi {
             HttpExchange exchange,
             String host,
             DynamoAuthentication.UnverifiedCaller unverifiedCaller) {
-        BodyReader.readAndRetain(
+        // The database reserves what it parses.
+        BodyReader.readUnparsed(
                 exchange,
                 DynamoDb.MAX_BODY_BYTES,
                 (body, reader) ->

@@ -18,6 +18,13 @@ public final class Output {
             MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
     private static final int DEFAULT_CAPACITY = 96;
+
+    /** From this size on, doubling would waste too much of a small heap. */
+    private static final int LARGE_BYTES = 256 << 10;
+
+    /** Room for the few fields that follow a large one. */
+    private static final int SPARE_BYTES = 16 << 10;
+
     private static final int MAX_VARINT_BYTES = 10;
 
     private byte[] array;
@@ -34,14 +41,23 @@ public final class Output {
         array = new byte[capacityBytes];
     }
 
-    private void ensureCapacity(int bytes) {
+    /**
+     * Makes room for this many more bytes. Before a large write, that avoids growing step by step.
+     */
+    public void ensureCapacity(int bytes) {
         if (array.length - size < bytes) {
             array =
                     Arrays.copyOf(
                             array,
                             Math.max(
-                                    Math.addExact(size, bytes),
-                                    Math.clamp(2L * array.length, DEFAULT_CAPACITY, 1 << 30)));
+                                    Math.addExact(size, bytes)
+                                            + (bytes >= LARGE_BYTES ? SPARE_BYTES : 0),
+                                    Math.clamp(
+                                            array.length
+                                                    + (long) array.length
+                                                            / (array.length >= LARGE_BYTES ? 4 : 1),
+                                            DEFAULT_CAPACITY,
+                                            1 << 30)));
         }
     }
 

@@ -49,6 +49,8 @@ public final class VersionCodec {
     /** Stands for the bytes of a value that is about to be replaced. */
     private static final byte[] SKIPPED = {};
 
+    private static final int MIN_PRESIZED_BYTES = 256 << 10;
+
     private VersionCodec() {}
 
     /** Writes a context. */
@@ -246,6 +248,12 @@ public final class VersionCodec {
 
     /** Writes siblings with their context. */
     public static void encode(Output out, Siblings siblings) {
+        if (siblings.sizeBytes() >= MIN_PRESIZED_BYTES) {
+            out.ensureCapacity(
+                    siblings.values().stream()
+                            .mapToInt(sibling -> sibling.value().storedBytes())
+                            .sum());
+        }
         DotList actors = siblings.context().greatestDots();
         encode(out, siblings.context(), actors);
         out.varint(siblings.values().size());

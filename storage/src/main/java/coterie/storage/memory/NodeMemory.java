@@ -31,12 +31,12 @@ public final class NodeMemory {
         return bodies;
     }
 
-    /** The results that wait to be rendered or sent. */
+    /** The results that are being collected, or wait to be rendered or sent. */
     public Quota responses() {
         return responses;
     }
 
-    /** The records that reads, writes, snapshots and repairs hold while they wait for replicas. */
+    /** The records that reads, writes and repairs hold while they wait for replicas. */
     public Quota records() {
         return records;
     }

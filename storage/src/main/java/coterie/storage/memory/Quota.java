@@ -67,27 +67,27 @@ public final class Quota {
     }
 
     /**
-     * Like {@link #acquire}, for memory. While all other holders together are below a quarter of a
-     * limit, one may exceed it, so that the largest legal request succeeds on the smallest node.
+     * Like {@link #acquire}, for memory. The largest legal request must succeed on the smallest
+     * node, where it exceeds a limit by itself, or with what it holds in other quotas. So while the
+     * other holders of this quota use less than a quarter of it, only a pool far beyond its limit
+     * rejects it.
      *
      * @param heldBytes what the caller has reserved before
      */
     public @Nullable Quota reserve(long bytes, long heldBytes) {
         long ownBytes = heldBytes + bytes;
+        long totalBytes = used.addAndGet(bytes);
+        long pooledBytes = ownBytes < MIN_POOLED_BYTES ? 0 : poolUsed.getAsLong();
         boolean isExhausted =
-                isExceeded(used.addAndGet(bytes), ownBytes, limit)
-                        || (ownBytes >= MIN_POOLED_BYTES
-                                && isExceeded(poolUsed.getAsLong(), ownBytes, poolLimit));
+                totalBytes - ownBytes > limit / 4
+                        ? totalBytes > limit || pooledBytes > poolLimit
+                        : pooledBytes - ownBytes - limit / 2 > poolLimit;
         Quota exhausted =
                 isExhausted ? this : parent == null ? null : parent.reserve(bytes, heldBytes);
         if (exhausted != null) {
             used.addAndGet(-bytes);
         }
         return exhausted;
-    }
-
-    private static boolean isExceeded(long totalBytes, long ownBytes, long limitBytes) {
-        return totalBytes > limitBytes && totalBytes - ownBytes > limitBytes / 4;
     }
 
     /** Counts an amount that is already in use, even if it exceeds the limit. */
@@ -118,7 +118,6 @@ public final class Quota {
     public long used() {
         return used.get();
     }
-
 
     /** The usage of all clients together. */
     public long usedOnNode() {

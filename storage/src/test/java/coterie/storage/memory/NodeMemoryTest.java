@@ -13,14 +13,23 @@ class NodeMemoryTest {
 
     @Test
     void allUsesShareOnePoolInWhichMessagesHavePriority() {
-        assertThat(memory.bodies().reserve(30 * MIB, 0)).isNull();
-        assertThat(memory.responses().reserve(30 * MIB, 0)).isNull();
+        assertThat(memory.records().reserve(11 * MIB, 0)).isNull();
+        assertThat(memory.messages().reserve(11 * MIB, 0)).isNull();
+        assertThat(memory.responses().reserve(38 * MIB, 0)).isNull();
 
         assertThat(memory.records().reserve(MIB, 0)).isSameAs(memory.records());
         assertThat(memory.records().reserve(1_000, 0)).as("a small record").isNull();
         assertThat(memory.messages().reserve(19 * MIB, 0)).isNull();
         assertThat(memory.messages().reserve(MIB, 0)).isSameAs(memory.messages());
         assertThat(memory.usedBytes()).isEqualTo(79 * MIB + 1_000);
+    }
+
+    @Test
+    void idleUseIsAdmittedUntilThePoolIsFarBeyondItsLimit() {
+        memory.responses().forceAcquire(80 * MIB);
+        assertThat(memory.bodies().reserve(MIB, 0)).isNull();
+
+        assertThat(memory.items().reserve(MIB, 0)).isSameAs(memory.items());
     }
 
     @Test

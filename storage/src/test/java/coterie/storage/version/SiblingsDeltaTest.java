@@ -74,6 +74,21 @@ class SiblingsDeltaTest {
     }
 
     @Test
+    void touchIsCompletedFromTheReceiversValues() {
+        Siblings stored =
+                Siblings.NONE
+                        .write(CausalContext.EMPTY, sibling(0, 1, content(1)))
+                        .write(CausalContext.EMPTY, sibling(1, 1, content(2)));
+        Siblings touched = stored.touched(5_000, 1_000, false);
+        SiblingsDelta delta = SiblingsDelta.withTouches(touched, _ -> true);
+
+        assertThat(delta.partialSiblings().sizeBytes()).isZero();
+        assertThat(delta.fillInOmittedValues(stored)).isEqualTo(touched).isNotEqualTo(stored);
+        assertThat(delta.fillInOmittedValues(Siblings.NONE)).isNull();
+        assertThat(SiblingsDelta.of(touched, _ -> true)).isNull();
+    }
+
+    @Test
     void deltaIsNotCompletedFromDifferentWriteWithSameDot() {
         Sibling first = sibling(0, 1, content(1));
         Sibling second = sibling(1, 1, content(2));

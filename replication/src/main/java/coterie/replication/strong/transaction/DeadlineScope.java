@@ -40,6 +40,12 @@ final class DeadlineScope {
     private final Environment.Timer timer;
     private Failure timeoutCause = new Failure.NotReady("timed out between two steps");
     private int failures;
+
+    /** Null unless the scope gives up under overload. */
+    private @Nullable Runnable onOverloaded;
+
+    private int consecutiveOverloads;
+
     private boolean hasEnded;
 
     /**
@@ -60,9 +66,20 @@ final class DeadlineScope {
                                 });
     }
 
+    /**
+     * Ends the scope instead of retrying, once two full sets of requests in a row have been shed.
+     */
+    void giveUpIfOverloaded(Runnable listener) {
+        onOverloaded = listener;
+    }
+
     void end() {
         hasEnded = true;
         timer.cancel();
+    }
+
+    boolean isOpen() {
+        return !hasEnded;
     }
 
     long remainingNanos() {
@@ -119,6 +136,12 @@ final class DeadlineScope {
                                 new Failure.NotReady("the disks of a key's replicas are full");
                         default -> new Failure.NotReady("a key's proposer is overloaded");
                     };
+        }
+        boolean isShed = outcome instanceof Failure shed && shed.isOverload();
+        consecutiveOverloads = isShed ? consecutiveOverloads + 1 : 0;
+        if (!hasEnded && onOverloaded != null && consecutiveOverloads > 2 * MAX_CONCURRENCY) {
+            end();
+            onOverloaded.run();
         }
         if (!hasEnded) {
             listener.accept(outcome);

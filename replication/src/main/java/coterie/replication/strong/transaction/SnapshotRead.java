@@ -63,6 +63,7 @@ final class SnapshotRead {
     }
 
     void start() {
+        scope.giveUpIfOverloaded(() -> respond(Failure.Overloaded.OVERLOADED));
         readRound(1);
     }
 
@@ -71,7 +72,7 @@ final class SnapshotRead {
         readAll(
                 scope,
                 () -> {
-                    if (rejection != null || revisions.equals(before)) {
+                    if (revisions.equals(before)) {
                         scope.end();
                         respond(outcome());
                     } else if (roundNumber < MAX_ROUNDS) {
@@ -117,6 +118,13 @@ final class SnapshotRead {
                         : new Written(version));
         if (StrongOutcome.of(state) instanceof StrongOutcome.Found found && rejection == null) {
             addValue(key, found);
+        }
+        if (rejection != null && scope.isOpen()) {
+            // The other reads need not finish. Those under locks do, so that the locks are
+            // released.
+            scope.end();
+            respond(rejection);
+            return;
         }
         onKeyDone.run();
     }

@@ -76,6 +76,7 @@ final class KeyWriteCodec {
 
     private static byte[] encodeRestore(KeyWrite.Restore restore) {
         Output out = new Output();
+        out.ensureCapacity(restore.values().stream().mapToInt(Value::storedBytes).sum());
         out.u64(restore.mapExpiresAtMillis());
         out.varint(restore.values().size());
         restore.values().forEach(value -> VersionCodec.encode(out, value));
