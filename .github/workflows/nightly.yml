@@ -34,6 +34,7 @@ jobs:
           - end-to-end
           - tools
           - load
+          - limits
           - upgrades
           - deployment
     uses: ./.github/workflows/ci.yml

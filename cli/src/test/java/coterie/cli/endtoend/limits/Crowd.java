@@ -21,6 +21,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Sends a request from 32 fast and 32 slow clients, each on a socket of its own. A slow client
@@ -31,7 +33,7 @@ final class Crowd {
     static final int CLIENTS = 32;
 
     private static final int REQUESTS_PER_FAST_CLIENT = 3;
-    private static final int KEPT_BYTES = 2_000;
+    private static final Pattern CONTENT_LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
     private static final int MIN_LARGE_BODY_BYTES = 16 << 10;
 
     /** Each address may use only a share of a node's limits. */
@@ -43,9 +45,9 @@ final class Crowd {
     record Request(String method, String target, Map<String, String> headers, byte[] body) {}
 
     /**
-     * @param beginning the first bytes of the headers and the body
+     * @param error the body if the status is 400 or more
      */
-    record Response(int status, String beginning) {}
+    record Response(int status, String error) {}
 
     /**
      * @param requests returns the request with a number. They may share their bodies
@@ -146,15 +148,22 @@ final class Crowd {
                 pause.run();
             }
             int status = Integer.parseInt(beginning.substring(9));
-            try {
-                beginning += new String(in.readNBytes(KEPT_BYTES), ISO_8859_1);
-                in.transferTo(OutputStream.nullOutputStream());
-            } catch (IOException e) {
-                if (status < 400) {
-                    throw e;
-                }
+            String headers = "";
+            while (!headers.endsWith("\r\n\r\n")) {
+                headers += (char) in.readNBytes(1)[0];
             }
-            return new Response(status, beginning);
+            if (status < 400) {
+                in.transferTo(OutputStream.nullOutputStream());
+                return new Response(status, "");
+            }
+            // After an early rejection, the node waits for the rest of the body before it closes
+            // the connection.
+            Matcher length = CONTENT_LENGTH.matcher(headers);
+            int errorBytes =
+                    length.find() && !request.method().equals("HEAD")
+                            ? Integer.parseInt(length.group(1))
+                            : 0;
+            return new Response(status, new String(in.readNBytes(errorBytes), ISO_8859_1));
         } catch (IOException | IndexOutOfBoundsException e) {
             return new Response(0, "no response from " + url + ": " + e);
         }

@@ -403,7 +403,7 @@ final class LargestRequests {
 
     /** All nodes and clients share a few cores, so the timeout is the longest. */
     private static Map<String, String> headers(String... namesAndValues) {
-        Map<String, String> headers = new HashMap<>(Map.of("Coterie-Timeout", "60000"));
+        Map<String, String> headers = new HashMap<>(Map.of("Coterie-Timeout-Ms", "60000"));
         for (int i = 0; i < namesAndValues.length; i += 2) {
             headers.put(namesAndValues[i], namesAndValues[i + 1]);
         }

@@ -170,7 +170,7 @@ class RouteLimitsTest {
     }
 
     private static boolean isOverloaded(Response response) {
-        return response.status() == 429 || response.beginning().contains("ThrottlingException");
+        return response.status() == 429 || response.error().contains("ThrottlingException");
     }
 
     /** Hints and repairs may still be using memory. */
