@@ -58,7 +58,7 @@ final class BackupLoad implements AutoCloseable {
                 "PUT",
                 "/v1/buckets/hinted?forget=earlier-n",
                 Map.of(),
-                "{'n':1,'conflict':'last-write-wins'}");
+                "{'n':1,'quorum':'sloppy','conflict':'last-write-wins'}");
         TestTables.create(api, TABLE, 0);
         start(Kind.HINTED, this::putKey);
         start(Kind.MAP, this::updateMap);

@@ -148,6 +148,10 @@ class RepairProcessesTest {
     void bothSidesOfNetworkPartitionAcceptWritesAndConvergeAfterHealing() {
         int keys = 100;
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 4).startAll()) {
+            byte[] sloppy = "{\"quorum\":\"sloppy\"}".getBytes(StandardCharsets.UTF_8);
+            cluster.client(0)
+                    .request("PUT", "/v1/buckets/repair", Map.of(), sloppy)
+                    .requireSuccess();
             cluster.isolateFirstNodes(2);
             await(
                     "both sides have detected the partition",

@@ -215,6 +215,7 @@ class RunbooksTest {
         book.check("recover");
         // Two of five members serve too few partitions to become ready.
         book.launch(1, 2);
+        Await.until("n1 responds", () -> book.execute(1, "status").status() == 0);
         book.join(3, 4, 5);
         // Each of them raises the epoch before it looks for its strong keys.
         for (String id : List.of("n3", "n4", "n5")) {
