@@ -43,6 +43,7 @@ final class BatchOperation {
     private long responseBytes;
     private long responseHeapBytes;
     private int skippedCount;
+    private boolean isResponseFull;
 
     BatchOperation(Invocation call) {
         this.call = call;
@@ -74,22 +75,30 @@ final class BatchOperation {
                     return run(
                             keys,
                             i ->
-                                    call.store()
-                                            .read(
-                                                    call.scope(),
-                                                    tables.apply(actions.get(i).tableName()),
-                                                    keys.get(i))
-                                            .thenAccept(stored ->
-                                                    addItem(actions.get(i), stored.item())),
+                                    readItem(
+                                            actions.get(i),
+                                            tables.apply(actions.get(i).tableName()),
+                                            keys.get(i)),
                             DynamoException.class::isInstance,
                             i -> skipRead(actions.get(i)));
                 });
+    }
+
+    private CompletableFuture<Void> readItem(ReadAction action, Table table, Key key) {
+        if (isResponseFull) {
+            skipRead(action);
+            return Futures.done();
+        }
+        return call.store()
+                .read(call.scope(), table, key)
+                .thenAccept(stored -> addItem(action, stored.item()));
     }
 
     private void addItem(ReadAction action, Item item) {
         Item projected = action.expressions().project(item);
         if (responseBytes + projected.sizeBytes() > MAX_RESPONSE_BYTES
                 || responseHeapBytes > MAX_RESPONSE_HEAP_BYTES) {
+            isResponseFull = true;
             skipRead(action);
             return;
         }
@@ -191,6 +200,7 @@ final class BatchOperation {
                                                     || ++skippedCount == keys.size()) {
                                                 return failedFuture(failure);
                                             }
+
                                             markUnprocessed.accept(i);
                                             reportUnprocessed(keys.get(i), failure);
                                             return Futures.done();

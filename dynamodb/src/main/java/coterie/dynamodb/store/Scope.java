@@ -24,6 +24,9 @@ import coterie.replication.strong.register.Condition;
 import coterie.replication.strong.transaction.TransactionRecord;
 import coterie.ring.Key;
 import coterie.storage.KeyRange;
+import coterie.storage.memory.Quota;
+import coterie.storage.memory.ReadWindow;
+import coterie.storage.memory.Reservation;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.Collection;
@@ -36,6 +39,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +60,13 @@ public final class Scope {
     final long deadline;
     private final StrongKeys strongKeys;
     private final AtomicLong receivedBytes = new AtomicLong();
+    private final Reservation memory;
+    private final ReadWindow reads;
+
+    /** Without the values that wait for the loop. */
     private long reservedBytes;
+
+    private boolean isThrottled;
 
     public Scope(Loop loop) {
         this(loop, loop.nanos() + TIMEOUT_NANOS);
@@ -65,6 +75,8 @@ public final class Scope {
     Scope(Loop loop, long deadline) {
         this.loop = loop;
         this.deadline = deadline;
+        this.memory = new Reservation(loop.node.itemMemory());
+        this.reads = new ReadWindow(loop.node.itemMemory());
         this.strongKeys = loop.node.strongKeys();
     }
 
@@ -83,7 +95,8 @@ public final class Scope {
 
     /** Reserves memory until {@link #releaseMemory}, or throttles the request. */
     public void reserveMemory(long bytes) {
-        if (loop.node.itemMemory().reserve(bytes, reservedBytes) != null) {
+        if (!memory.tryAdd(bytes)) {
+            isThrottled = true;
             throw error(Failure.Overloaded.OVERLOADED);
         }
         reservedBytes += bytes;
@@ -91,7 +104,7 @@ public final class Scope {
 
     void addReservedBytes(long bytes) {
         reservedBytes += bytes;
-        loop.node.itemMemory().forceAcquire(bytes);
+        memory.add(bytes);
     }
 
     long reservedBytes() {
@@ -136,10 +149,12 @@ public final class Scope {
     }
 
     CompletableFuture<Optional<Found>> read(Key key) {
-        return send((nanos, listener) ->
-                        strongKeys.execute(
-                                new StrongRequest(key, StrongRequest.Read.READ, null, nanos),
-                                listener::accept))
+        CompletableFuture<LongConsumer> turn = new CompletableFuture<>();
+        reads.submit(turn::complete);
+        return turn.thenCompose(onRead ->
+                        readNow(key)
+                                .whenComplete((outcome, _) ->
+                                        onRead.accept(outcome == null ? 0 : sizeBytes(outcome))))
                 .thenApply(outcome -> {
                     if (outcome instanceof Failure.Contended) {
                         throw contentionError();
@@ -147,6 +162,21 @@ public final class Scope {
                     return successful(outcome) instanceof Found found
                             ? Optional.of(found)
                             : Optional.empty();
+                });
+    }
+
+    /** After one read was throttled, the others that wait would only add to the overload. */
+    private CompletableFuture<Object> readNow(Key key) {
+        if (isThrottled) {
+            return completedFuture(Failure.Overloaded.OVERLOADED);
+        }
+        return send((nanos, listener) ->
+                        strongKeys.execute(
+                                new StrongRequest(key, StrongRequest.Read.READ, null, nanos),
+                                listener::accept))
+                .thenApply(outcome -> {
+                    isThrottled |= outcome instanceof Failure failure && failure.isOverload();
+                    return outcome;
                 });
     }
 
@@ -239,8 +269,25 @@ public final class Scope {
                             "The request timed out after 5 seconds"));
         }
         CompletableFuture<Object> result = new CompletableFuture<>();
-        request.accept(nanos, outcome -> post(sizeBytes(outcome), () -> result.complete(outcome)));
+        request.accept(nanos, outcome -> handOver(outcome, result));
         return result;
+    }
+
+    /** Runs on a shard, which may read much faster than the loop decodes. */
+    private void handOver(Object outcome, CompletableFuture<Object> result) {
+        long bytes = sizeBytes(outcome);
+        if (bytes < Quota.MIN_POOLED_BYTES) {
+            post(bytes, () -> result.complete(outcome));
+        } else if (memory.tryAdd(bytes)) {
+            post(
+                    bytes,
+                    () -> {
+                        memory.release(bytes);
+                        result.complete(outcome);
+                    });
+        } else {
+            post(0, () -> result.complete(Failure.Overloaded.OVERLOADED));
+        }
     }
 
     /**

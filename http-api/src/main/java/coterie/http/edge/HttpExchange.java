@@ -3,6 +3,7 @@ package coterie.http.edge;
 import coterie.replication.membership.metadata.Credential;
 import coterie.storage.memory.HeapCost;
 import coterie.storage.memory.Quota;
+import coterie.storage.memory.Reservation;
 import coterie.vertx.VertxInternals;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -246,6 +247,13 @@ public final class HttpExchange implements Completable<Void> {
      */
     public void runOnEventLoop(Runnable task) {
         eventLoop().execute(() -> runGuarded(task));
+    }
+
+    /**
+     * For results that the request keeps while it waits for further ones. Any thread may call it.
+     */
+    public Reservation newReservation() {
+        return new Reservation(sender.quotas().bytesOut());
     }
 
     /**

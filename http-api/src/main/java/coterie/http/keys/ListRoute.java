@@ -105,7 +105,7 @@ public final class ListRoute {
             addCoordinatorHeaders(exchange);
             listKeys.accept(
                     options.overlaps() ? request.overlapping() : request,
-                    outcome -> exchange.runOnEventLoop(() -> respond(exchange, outcome)));
+                    outcome -> respond(exchange, outcome));
         } else {
             int limit =
                     parseLimit(
@@ -153,7 +153,7 @@ public final class ListRoute {
                                 addCoverageHeader(exchange, page.coverage());
                                 exchange.end(200, RANGE_TYPE, json);
                             });
-            case Failure failure -> exchange.runOnEventLoop(() -> respond(exchange, failure));
+            case Failure failure -> respond(exchange, failure);
         }
     }
 
@@ -208,6 +208,7 @@ public final class ListRoute {
         return limit;
     }
 
+    /** Any thread may call it. */
     private static void respond(HttpExchange exchange, ListOutcome outcome) {
         switch (outcome) {
             case ListOutcome.Listed listed ->
@@ -216,12 +217,15 @@ public final class ListRoute {
                             listed.keys().stream()
                                     .mapToLong(key -> KEY_OVERHEAD_BYTES + key.length)
                                     .sum(),
+                            listed.heapBytes(),
                             () -> toJson(listed),
                             json -> {
                                 addCoverageHeader(exchange, listed.coverage());
                                 exchange.end(200, HttpExchange.JSON_TYPE, json);
                             });
-            case Failure failure -> exchange.sendProblem(FailureMapper.problem(failure, false));
+            case Failure failure ->
+                    exchange.runOnEventLoop(
+                            () -> exchange.sendProblem(FailureMapper.problem(failure, false)));
         }
     }
 

@@ -22,6 +22,7 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.scan.PrefixDelete;
 import coterie.ring.Key;
+import coterie.storage.memory.Reservation;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -135,6 +136,7 @@ public record PrefixDeleteRoute(
         private final String bucket;
         private final RequestHeaders options;
         private final PrefixDelete delete;
+        private final Reservation memory;
         private final Function<Key, @Nullable Use> useOf;
         private ListOutcome.Listed listed = new ListOutcome.Listed(List.of(), null);
         private Coverage coverage = Coverage.COMPLETE;
@@ -153,11 +155,20 @@ public record PrefixDeleteRoute(
             this.bucket = bucket;
             this.options = options;
             this.delete = delete;
+            this.memory = exchange.newReservation();
             this.useOf = useOf;
         }
 
         void start() {
-            Consumer<ListOutcome> listener = page -> exchange.runOnEventLoop(() -> onListed(page));
+            Consumer<ListOutcome> listener =
+                    outcome -> {
+                        ListOutcome kept =
+                                outcome instanceof ListOutcome.Listed page
+                                                && !memory.tryAdd(page.heapBytes())
+                                        ? Failure.Overloaded.OVERLOADED
+                                        : outcome;
+                        exchange.runOnEventLoop(() -> onListed(kept));
+                    };
             exchange.telemetry()
                     .auditStart(() -> exchange.runOnEventLoop(() -> delete.list(listener)));
         }
@@ -235,6 +246,7 @@ public record PrefixDeleteRoute(
 
         @Override
         public void end() {
+            memory.releaseAll();
             if (exchange.isDone()) {
                 exchange.abandon();
             } else if (failure != null) {

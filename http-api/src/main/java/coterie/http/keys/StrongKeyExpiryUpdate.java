@@ -5,17 +5,20 @@ import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.strong.register.Condition;
+import coterie.storage.memory.Reservation;
 import java.util.function.BiConsumer;
 
 /**
  * Changes the expiry of a strong key: it reads the value, and writes it again if it is unchanged.
  *
+ * @param memory counts the value while it is being written
  * @param condition the client's If-Match condition
  * @param deadlineNanos a {@link System#nanoTime} value
  * @param listener receives the last request and its outcome, on any thread
  */
 record StrongKeyExpiryUpdate(
         StrongKeys keys,
+        Reservation memory,
         StrongRequest readRequest,
         Condition condition,
         long expiresAtMillis,
@@ -32,8 +35,10 @@ record StrongKeyExpiryUpdate(
                             && !expected.version().equals(found.version())) {
                         listener.accept(
                                 readRequest, new StrongOutcome.ConditionFailed(found.version()));
-                    } else {
+                    } else if (memory.tryAdd(found.content().heapBytes())) {
                         write(found);
+                    } else {
+                        listener.accept(readRequest, Failure.Overloaded.OVERLOADED);
                     }
                 });
     }
@@ -53,6 +58,7 @@ record StrongKeyExpiryUpdate(
         keys.execute(
                 write,
                 outcome -> {
+                    memory.releaseAll();
                     if (!(outcome instanceof StrongOutcome.ConditionFailed)) {
                         listener.accept(write, outcome);
                     } else if (deadlineNanos - System.nanoTime() > 0) {

@@ -185,6 +185,7 @@ public final class StrongKeyRoutes {
                                 remainingNanos ->
                                         new StrongKeyExpiryUpdate(
                                                         keys,
+                                                        exchange.newReservation(),
                                                         read,
                                                         condition,
                                                         expiresAt,

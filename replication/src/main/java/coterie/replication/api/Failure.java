@@ -4,6 +4,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -42,17 +43,19 @@ public sealed interface Failure
             return replicas.stream().anyMatch(report -> report.state() == ReplicaState.DATA_LOST);
         }
 
+        /** The request would have had enough replicas if none had shed it. */
         @Override
         public boolean isOverload() {
-            List<ReplicaState> failed =
-                    replicas.stream()
-                            .map(ReplicaReport::state)
-                            .filter(state ->
-                                    state != ReplicaState.OK && state != ReplicaState.PENDING)
-                            .distinct()
-                            .toList();
+            List<ReplicaState> states = replicas.stream().map(ReplicaReport::state).toList();
+            int shed = Collections.frequency(states, ReplicaState.OVERLOADED);
+            int willing =
+                    shed
+                            + Collections.frequency(states, ReplicaState.OK)
+                            + Collections.frequency(states, ReplicaState.PENDING);
             return outcome == Outcome.NOTHING_DONE
-                    && failed.equals(List.of(ReplicaState.OVERLOADED));
+                    && shed > 0
+                    && willing >= Math.min(required, states.size())
+                    && !mayHaveLostData();
         }
 
         /** Also true if a replica that has not been heard may still have the data. */

@@ -63,4 +63,16 @@ public sealed interface KeyWrite {
     default long expiresAtMillis() {
         return this instanceof Store(Value value) ? value.expiresAtMillis() : Value.NEVER;
     }
+
+    /** About what the write's values take of the heap. */
+    default long heapBytes() {
+        return switch (this) {
+            case Store(Value value) -> value.heapBytes();
+            case UpdateMap(MapUpdate update) -> update.heapBytes();
+            case Touch _ -> 0;
+            case StoreTouched(Siblings siblings) -> siblings.heapBytes();
+            case StoreTouchedDelta(SiblingsDelta delta) -> delta.heapBytes();
+            case Restore restore -> restore.values().stream().mapToLong(Value::heapBytes).sum();
+        };
+    }
 }

@@ -19,9 +19,18 @@ public sealed interface ListOutcome permits ListOutcome.Listed, Failure {
             this(keys, next, Coverage.COMPLETE);
         }
 
+        public long heapBytes() {
+            return keys.stream().mapToLong(ListOutcome::heapBytes).sum();
+        }
+
         /** Whether too few replicas responded, so that keys may be missing or deleted. */
         public boolean isPartial() {
             return coverage.isPartial();
         }
+    }
+
+    /** What a listed key takes of the heap, with the objects that refer to it. */
+    static long heapBytes(byte[] key) {
+        return key.length + 64;
     }
 }

@@ -44,7 +44,18 @@ public record StrongRequest(
     }
 
     /** Clients send a {@link Read} or a {@link Change}. The others are steps of transactions. */
-    public sealed interface Action {}
+    public sealed interface Action {
+        /** What the value that it writes takes of the heap. */
+        default long heapBytes() {
+            Value written =
+                    switch (this) {
+                        case Change change -> change.value();
+                        case PlaceIntent place -> place.intent().newValue();
+                        default -> null;
+                    };
+            return written == null ? 0 : written.heapBytes();
+        }
+    }
 
     /** Reads the key's value. */
     public enum Read implements Action {

@@ -354,6 +354,7 @@ public final class Coordinator {
         executeOnce(
                 from,
                 request,
+                request.action().heapBytes(),
                 listener -> {
                     if (!isPrimary(request.key(), request.quorum())) {
                         shard.recordEvent(Event.MISDIRECTED);
@@ -374,6 +375,7 @@ public final class Coordinator {
         executeOnce(
                 from,
                 request,
+                0,
                 listener ->
                         listener.accept(
                                 new PeerReply.Refused(request.id(), shard.epoch(), reason)));
@@ -385,8 +387,12 @@ public final class Coordinator {
     }
 
     private void executeOnce(
-            NodeId from, WriteRequest.ForwardWrite request, Consumer<Consumer<PeerReply>> write) {
-        forwardedRequests.executeOnce(from, request, write, reply -> shard.reply(from, reply));
+            NodeId from,
+            WriteRequest.ForwardWrite request,
+            long heapBytes,
+            Consumer<Consumer<PeerReply>> write) {
+        forwardedRequests.executeOnce(
+                from, request, heapBytes, write, reply -> shard.reply(from, reply));
     }
 
     private void coordinate(

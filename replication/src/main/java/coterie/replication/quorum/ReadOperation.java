@@ -118,6 +118,9 @@ public final class ReadOperation extends Operation<ReadOutcome>
                                     .formatted(membersBehind, quorum.maxReplicaCount())));
             return;
         }
+        if (!reserveOrShed(shard().recordMemory().expectedBytes(request.key()))) {
+            return;
+        }
         advance();
         if (hasEnded()) {
             return;
@@ -195,18 +198,28 @@ public final class ReadOperation extends Operation<ReadOutcome>
         }
     }
 
+    private boolean reserveOrShed(long bytes) {
+        boolean isReserved = tryReserveMemory(bytes);
+        if (!isReserved) {
+            shard().recordEvent(Event.REQUEST_SHED);
+            endWithoutResult(); // do not wait for late replies
+            respond(Failure.Overloaded.OVERLOADED);
+        }
+        return isReserved;
+    }
+
     @Override
     public void onReply(NodeId from, PeerReply.ReadReply reply) {
         if (reply.matchesDigest() && replies.isEmpty()) {
             onFailed(from, ReplicaState.FAILED);
             return;
         }
-        boolean isFirstReply = stage == Stage.GATHERING && replies.isEmpty();
-        if (isFirstReply && !tryReserveMemory(reply.record().siblings().heapBytes())) {
-            shard().recordEvent(Event.REQUEST_SHED);
-            endWithoutResult(); // do not wait for late replies
-            respond(Failure.Overloaded.OVERLOADED);
-            return;
+        if (stage == Stage.GATHERING && replies.isEmpty()) {
+            long bytes = reply.record().siblings().heapBytes();
+            shard().recordMemory().onRead(request.key(), bytes);
+            if (!reserveOrShed(bytes)) {
+                return;
+            }
         }
         try {
             replies.add(round.targetOf(from), reply);

@@ -215,7 +215,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         ? CausalContext.EMPTY
                         : store.clientContext();
         payload = WritePayload.of(store, request.action(), shard().rings().metadata());
-        reserveMemory(payload.sent().heapBytes());
+        // The whole record is kept for replicas that reject a delta, and for hints.
+        reserveMemory(
+                (payload instanceof WritePayload.Patch ? payload.sent() : store.record().siblings())
+                        .heapBytes());
         shard().budget().recordCoordinatedWrite(payload.sent().sizeBytes());
         if (payload instanceof WritePayload.Patch) {
             reserveSharedMemory(key(), store.record().siblings().heapBytes());

@@ -1,6 +1,7 @@
 package coterie.replication.scan;
 
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.shard.CallFailure;
 import coterie.replication.shard.Event;
@@ -40,6 +41,7 @@ final class KeyStream {
     private final Deque<Listed.Entry> page = new ArrayDeque<>(0);
     private @Nullable NodeId replica;
     private byte @Nullable [] resumeAfter;
+    private long pageBytes;
     private int limit;
     private int sharedLimit;
     private int lastSharedLimit;
@@ -228,6 +230,14 @@ final class KeyStream {
      *     parallel
      */
     void onPage(PartitionPage next, int number, boolean mayPause) {
+        long previousBytes = pageBytes;
+        pageBytes = 0;
+        for (Listed.Entry entry : next.entries()) {
+            pageBytes += ListOutcome.heapBytes(entry.key());
+        }
+        if (!listing.tryAddKeyBytes(pageBytes - previousBytes)) {
+            return;
+        }
         page.addAll(next.entries());
         replyNumber = number;
         isVerified = next.isVerified();

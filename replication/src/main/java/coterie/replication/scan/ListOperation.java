@@ -75,6 +75,10 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
     private byte @Nullable [] lastMergedKey;
 
     private int lookaheadKeys;
+
+    /** The heap of the listed keys, and of the latest page of each stream. */
+    private long keyBytes;
+
     private boolean isCheckingKeys;
     private Coverage coverage = Coverage.COMPLETE;
 
@@ -193,6 +197,16 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
         awaitedStreams.add(stream);
     }
 
+    /** Counts keys, or ends the listing as overloaded and returns false. */
+    boolean tryAddKeyBytes(long bytes) {
+        keyBytes += bytes;
+        if (!tryGrowReservation(keyBytes)) {
+            shard().recordEvent(Event.REQUEST_SHED);
+            finish(Failure.Overloaded.OVERLOADED);
+        }
+        return !hasEnded();
+    }
+
     boolean awaits(KeyStream stream) {
         return !hasEnded() && awaitedStreams.contains(stream);
     }
@@ -246,6 +260,7 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
                 return;
             }
             if (isListed) {
+                keyBytes += ListOutcome.heapBytes(entry.key());
                 listedKeys.add(entry.key());
                 DisputedKey disputed = smallest.group.disputeOver(request.bucket(), entry.key());
                 if (disputed != null) {

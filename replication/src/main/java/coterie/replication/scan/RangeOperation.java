@@ -116,7 +116,10 @@ public final class RangeOperation extends Operation<RangeOutcome> {
     }
 
     private void fillPage() {
-        reserveMemory(fetchedBytes);
+        if (!tryGrowReservation(fetchedBytes)) {
+            finish(Failure.Overloaded.OVERLOADED);
+            return;
+        }
         while (!pending.isEmpty() && !isFull()) {
             RangeOutcome.Entry entry = pending.getFirst().entry;
             if (entry == null) {

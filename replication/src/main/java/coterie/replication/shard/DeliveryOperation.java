@@ -9,6 +9,7 @@ import coterie.storage.Merge;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.memory.HeapCost;
 import java.util.function.Consumer;
 
 /**
@@ -71,9 +72,12 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
      */
     protected final Consumer<Boolean> trackInFlight(long bytes, Consumer<Boolean> onResult) {
         window.acquire(bytes);
+        long heapBytes = bytes < RecordMemoryUsage.MIN_COUNTED_BYTES ? 0 : HeapCost.ofArray(bytes);
+        adjustReservation(heapBytes);
         return succeeded -> {
             if (!hasEnded()) {
                 window.release(bytes);
+                adjustReservation(-heapBytes);
                 onResult.accept(succeeded);
             }
             if (!hasEnded()) {

@@ -3,6 +3,7 @@ package coterie.replication.shard;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
+import coterie.storage.memory.Quota;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
@@ -19,6 +20,7 @@ public final class ForwardedRequests {
 
     private final Environment environment;
     private final EventListener events;
+    private final Quota memory;
     private final int capacity;
     private final BiPredicate<NodeId, PeerRequest<?>> mayBeStale;
     private final RecentReplies recent = new RecentReplies();
@@ -27,6 +29,7 @@ public final class ForwardedRequests {
         this(
                 shard.environment(),
                 shard::recordEvent,
+                shard.bodyMemory(),
                 shard.scaleToShardMemory(MAX_ENTRIES),
                 new BacklogFilter(shard)::mayBeStale);
     }
@@ -34,12 +37,14 @@ public final class ForwardedRequests {
     ForwardedRequests(
             Environment environment,
             EventListener events,
+            Quota memory,
             int capacity,
             BiPredicate<NodeId, PeerRequest<?>> mayBeStale) {
         this.mayBeStale = mayBeStale;
         this.capacity = capacity;
         this.environment = environment;
         this.events = events;
+        this.memory = memory;
     }
 
     /**
@@ -47,10 +52,14 @@ public final class ForwardedRequests {
      * duplicate gets the cached reply, or is ignored while the original is still running.
      * Rejections are cached too: the sender has then tried another replica, so executing a
      * duplicate would create a second sibling.
+     *
+     * @param heapBytes what the write holds until its reply. Each sender counts only its own
+     *     bodies, but all members may forward to this node
      */
     public void executeOnce(
             NodeId from,
             PeerRequest<?> request,
+            long heapBytes,
             Consumer<Consumer<PeerReply>> write,
             Consumer<PeerReply> onReply) {
         long id = request.id();
@@ -67,8 +76,17 @@ public final class ForwardedRequests {
             if (mayBeStale.test(from, request)) {
                 respond.accept(
                         new PeerReply.Refused(id, request.epoch(), PeerReply.Reason.EXPIRED));
-            } else {
+            } else if (heapBytes < Quota.MIN_POOLED_BYTES) {
                 write.accept(respond);
+            } else if (memory.reserve(heapBytes, 0) == null) {
+                write.accept(reply -> {
+                    memory.release(heapBytes);
+                    respond.accept(reply);
+                });
+            } else {
+                events.recordEvent(Event.REQUEST_SHED);
+                respond.accept(
+                        new PeerReply.Refused(id, request.epoch(), PeerReply.Reason.OVERLOADED));
             }
             return;
         }

@@ -111,6 +111,14 @@ public abstract class Operation<T> {
         }
     }
 
+    /** Counts records that come and go during a long operation. The delta may be negative. */
+    protected final void adjustReservation(long deltaBytes) {
+        if (!ended && deltaBytes != 0) {
+            shard.recordMemory().add(deltaBytes);
+            reservedBytes += deltaBytes;
+        }
+    }
+
     /** Reserves memory for a large map, whose entries the operations on its key share. */
     protected final void reserveSharedMemory(Key key, long bytes) {
         if (!ended && sharedMap == null) {
@@ -124,12 +132,23 @@ public abstract class Operation<T> {
      * reservation, so that some operation can always finish.
      */
     protected final boolean tryReserveMemory(long bytes) {
-        if (reservedBytes > 0 || ended || bytes < RecordMemoryUsage.MIN_COUNTED_BYTES) {
+        if (reservedBytes > 0) {
             reserveMemory(bytes);
+        }
+        return tryGrowReservation(bytes);
+    }
+
+    /**
+     * Like {@link #tryReserveMemory}, for an operation that collects many replies. Its first
+     * reservation says little about its last, so the limit applies to each.
+     */
+    protected final boolean tryGrowReservation(long bytes) {
+        if (ended || bytes <= reservedBytes || bytes < RecordMemoryUsage.MIN_COUNTED_BYTES) {
             return true;
         }
-        boolean isReserved = shard.recordMemory().quota().reserve(bytes, 0) == null;
-        reservedBytes = isReserved ? bytes : 0;
+        boolean isReserved =
+                shard.recordMemory().quota().reserve(bytes - reservedBytes, reservedBytes) == null;
+        reservedBytes = isReserved ? bytes : reservedBytes;
         return isReserved;
     }
 

@@ -3,8 +3,10 @@ package coterie.replication.shard;
 import coterie.ring.Key;
 import coterie.storage.memory.Quota;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 
 /**
  * One shard's access to the node's quota for records. A tiny request may hold megabytes while it
@@ -18,9 +20,15 @@ public final class RecordMemoryUsage {
      */
     static final long MIN_COUNTED_BYTES = Quota.MIN_POOLED_BYTES;
 
+    private static final long MIN_REMEMBERED_BYTES = 256 << 10;
+    private static final int MAX_REMEMBERED_KEYS = 256;
+
     private final Quota quota;
     private final int shardCount;
     private final Map<Key, SharedMap> sharedMaps = new HashMap<>();
+
+    /** The sizes of the large records that were read last, oldest first. */
+    private final SequencedMap<Key, Long> recentSizes = new LinkedHashMap<>();
 
     private static final class SharedMap {
         int holders;
@@ -39,6 +47,25 @@ public final class RecordMemoryUsage {
     /** Counts bytes that are already in use. The delta may be negative. */
     public void add(long deltaBytes) {
         quota.forceAcquire(deltaBytes);
+    }
+
+    /**
+     * What a read of the key probably needs, or 0. A read reserves it first. Many reads of one
+     * large record would otherwise occupy the shard for seconds with copies that it has to drop.
+     */
+    public long expectedBytes(Key key) {
+        return recentSizes.isEmpty() ? 0 : recentSizes.getOrDefault(key, 0L);
+    }
+
+    public void onRead(Key key, long heapBytes) {
+        if (heapBytes >= MIN_REMEMBERED_BYTES) {
+            recentSizes.putLast(key, heapBytes);
+            if (recentSizes.size() > MAX_REMEMBERED_KEYS) {
+                recentSizes.pollFirstEntry();
+            }
+        } else if (!recentSizes.isEmpty()) {
+            recentSizes.remove(key);
+        }
     }
 
     /** Counts the largest version of a map once, until all holders have released it. */

@@ -14,6 +14,7 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.memory.Quota;
 import coterie.storage.version.Value;
@@ -123,6 +124,10 @@ public final class ShardContext {
      */
     public Quota responseMemory() {
         return node.memory().responses();
+    }
+
+    Quota bodyMemory() {
+        return node.memory().bodies();
     }
 
     public RecordMemoryUsage recordMemory() {
@@ -364,13 +369,13 @@ public final class ShardContext {
         node.recordPurge(storedAtMillis);
     }
 
-    /**
-     * Executes a transaction step on the shard that owns its key. The listener is called on this
-     * shard.
-     */
+    public Mailbox mailbox() {
+        return dependencies.mailbox();
+    }
+
+    /** See {@link NodePort#executeTransactionStep}. The listener is called on another shard. */
     public void executeTransactionStep(StrongRequest request, Consumer<StrongOutcome> listener) {
-        node.executeTransactionStep(
-                request, outcome -> dependencies.mailbox().post(() -> listener.accept(outcome)));
+        node.executeTransactionStep(request, listener);
     }
 
     /** See {@link NodePort#reloadDiskId}. */

@@ -63,6 +63,7 @@ final class AcceptorPoll extends Operation<Void>
     private final long startedAtNanos;
     private int pendingReplies;
     private long replyBytes;
+    private long largestReplyBytes;
     private boolean hasDroppedReply;
     private boolean isVote;
 
@@ -109,6 +110,17 @@ final class AcceptorPoll extends Operation<Void>
                         null,
                         collector)
                 .sendTo(StrongPlacement.acceptorSet(shard, key).members(), _ -> query);
+    }
+
+    /**
+     * Reserves memory for the value, if its size is known. Ends the poll as shed if there is none.
+     */
+    boolean reserveOrShed() {
+        hasDroppedReply = !tryReserveMemory(shard().recordMemory().expectedBytes(key));
+        if (hasDroppedReply) {
+            finish(null);
+        }
+        return !hasDroppedReply;
     }
 
     /** Whether this node, or most of the queried replicas, had no memory for a value. */
@@ -210,6 +222,9 @@ final class AcceptorPoll extends Operation<Void>
 
     /** The listener keeps every reply, and each has its own copy of the value. */
     private boolean tryReserveReply(RegisterState state) {
+        // Most replies to a read omit the value.
+        largestReplyBytes = Math.max(largestReplyBytes, state.heapBytes());
+        shard().recordMemory().onRead(key, largestReplyBytes);
         boolean isReserved = tryReserveMemory(replyBytes + state.heapBytes());
         replyBytes += isReserved ? state.heapBytes() : 0;
         return isReserved;

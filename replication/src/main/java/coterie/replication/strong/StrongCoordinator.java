@@ -190,6 +190,7 @@ final class StrongCoordinator {
             forwarded.executeOnce(
                     from,
                     request,
+                    request.action().heapBytes(),
                     onFirstReply -> executeForwarded(from, request, onFirstReply),
                     onReply);
         }

@@ -80,6 +80,9 @@ final class StrongRead implements AcceptorPoll.Listener {
     }
 
     void start() {
+        if (!poll.reserveOrShed()) {
+            return;
+        }
         List<NodeId> nearestFirst = shard.peers().rank(acceptors.members());
         int majority = acceptors.majority();
         NodeId nearest = nearestFirst.getFirst();

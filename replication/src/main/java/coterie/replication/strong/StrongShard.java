@@ -71,6 +71,7 @@ public final class StrongShard {
                 new Transactions(
                         new TransactionEnvironment(
                                 shard.environment(),
+                                shard.mailbox(),
                                 shard::recordEvent,
                                 shard.responseMemory(),
                                 shard::executeTransactionStep),

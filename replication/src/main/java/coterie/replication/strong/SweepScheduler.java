@@ -90,7 +90,14 @@ final class SweepScheduler {
         this.window = PageWindow.forRoundTrips(shard);
         this.trees = new RegisterTrees(shard, this::onTreesRebuilt);
         this.lockRemover =
-                new LockRemover(shard.environment()::nanos, shard::executeTransactionStep);
+                new LockRemover(
+                        shard.environment()::nanos,
+                        (request, listener) ->
+                                shard.executeTransactionStep(
+                                        request,
+                                        outcome ->
+                                                shard.mailbox()
+                                                        .post(() -> listener.accept(outcome))));
         this.waitingTombstones = new WaitingTombstones(shard);
     }
 

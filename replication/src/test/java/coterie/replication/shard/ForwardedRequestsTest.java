@@ -10,6 +10,7 @@ import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.memory.Quota;
 import coterie.storage.testkit.VirtualTime;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -32,10 +33,12 @@ class ForwardedRequestsTest {
     private final Map<Event, Integer> events = new EnumMap<>(Event.class);
     private final List<Long> executedIds = new ArrayList<>();
     private final List<PeerReply> replies = new ArrayList<>();
+    private final Quota memory = new Quota("bytes", 1 << 20);
     private final ForwardedRequests forwardedRequests =
             new ForwardedRequests(
                     clock,
                     event -> events.merge(event, 1, Integer::sum),
+                    memory,
                     ForwardedRequests.MAX_ENTRIES,
                     (_, _) -> false);
 
@@ -87,10 +90,30 @@ class ForwardedRequestsTest {
         assertThat(events).containsExactly(Map.entry(Event.FORWARD_REPLY_EVICTED, 1));
     }
 
+    @Test
+    void largeWriteIsCountedUntilItsReplyOrRejected() {
+        List<Consumer<PeerReply>> inProgress = new ArrayList<>();
+        forward(1, 600_000, inProgress::add);
+        forward(2, 600_000, inProgress::add);
+        assertThat(executedIds).containsExactly(1L);
+        assertThat(replies)
+                .containsExactly(
+                        new PeerReply.Refused(2, new Epoch(3), PeerReply.Reason.OVERLOADED));
+
+        inProgress.getFirst().accept(FIRST);
+
+        assertThat(memory.used()).isZero();
+    }
+
     private void forward(long id, Consumer<Consumer<PeerReply>> write) {
+        forward(id, 0, write);
+    }
+
+    private void forward(long id, long bytes, Consumer<Consumer<PeerReply>> write) {
         forwardedRequests.executeOnce(
                 PEER,
                 new PeerRequest.Probe(id, new Epoch(3), new PartitionId(0)),
+                bytes,
                 listener -> {
                     executedIds.add(id);
                     write.accept(listener);

@@ -12,6 +12,7 @@ import coterie.storage.table.ChangeIndexRows;
 import coterie.storage.table.SideTableReader;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackgroundReader {
 
+    /** A busy shard may take pages from its mailbox more slowly than they are read. */
+    private static final long MAX_UNDELIVERED_BYTES = 8 << 20;
+
     private final Tables tables;
     private final WriteBuffers buffers;
     private final Writer writer;
@@ -29,6 +33,7 @@ final class BackgroundReader {
     private final Partitioner partitioner;
     private final DotSequence dotSequence;
     private final RowScrubber scrubber;
+    private final AtomicLong undeliveredBytes = new AtomicLong();
 
     /** The queued reads of collections whose first pages have not been requested. */
     private final Queue<Consumer<SortedTables.View>> beginnings = new ConcurrentLinkedQueue<>();
@@ -62,13 +67,34 @@ final class BackgroundReader {
                                 scan instanceof RangeScan,
                                 () -> {
                                     withdraw.run();
-                                    P page = tryRead(() -> readPage(scan, onCorruptHint));
-                                    runtime.post(() -> listener.accept(page));
+                                    readAndDeliver(scan, onCorruptHint, listener);
                                 });
         if (!isScheduled) {
             withdraw.run();
             runtime.post(() -> listener.accept(null));
         }
+    }
+
+    private <P> void readAndDeliver(
+            TableScan<P> scan,
+            SideTableReader.UnreadableHintListener onCorruptHint,
+            Consumer<@Nullable P> listener) {
+        RangeReader ranges = new RangeReader(tables, buffers, beginnings::poll);
+        // Clients can start any number of these scans, and their pages have values.
+        boolean isLimited =
+                scan instanceof RangeScan
+                        || scan instanceof RegisterListing
+                        || scan instanceof Listing.Merged.OfRegisters;
+        P page =
+                isLimited && undeliveredBytes.get() >= MAX_UNDELIVERED_BYTES
+                        ? null
+                        : tryRead(() -> readPage(scan, ranges, onCorruptHint));
+        long bytes = isLimited ? ranges.rowBytes() : 0;
+        undeliveredBytes.addAndGet(bytes);
+        runtime.post(() -> {
+            undeliveredBytes.addAndGet(-bytes);
+            listener.accept(page);
+        });
     }
 
     /** Lets an earlier read load this one's first pages with its own. Returns how to undo that. */
@@ -121,8 +147,9 @@ final class BackgroundReader {
 
     @SuppressWarnings("unchecked") // each scan type declares its result type
     private <P> @Nullable P readPage(
-            TableScan<P> scan, SideTableReader.UnreadableHintListener onCorruptHint) {
-        RangeReader ranges = new RangeReader(tables, buffers, beginnings::poll);
+            TableScan<P> scan,
+            RangeReader ranges,
+            SideTableReader.UnreadableHintListener onCorruptHint) {
         return switch (scan) {
             case ScrubScan step -> (P) scrubber.run(step);
             case Listing listing -> (P) ranges.keys(listing);

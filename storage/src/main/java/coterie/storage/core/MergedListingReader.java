@@ -15,6 +15,7 @@ import java.util.PriorityQueue;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,9 @@ final class MergedListingReader<E> {
     /** With one more page of a partition, the result still fits into any message. */
     static final int MAX_RESULT_BYTES = 384 << 10;
 
+    /** The rows of strong keys include their values, which stay on the heap until the scan ends. */
+    private static final int MAX_ROW_BYTES = 4 << 20;
+
     private static final int MAX_KEYS_AT_A_TIME = 512;
     private static final int BYTES_BESIDE_KEY = 4;
     private static final int BYTES_BESIDE_STRONG_KEY = 64;
@@ -47,6 +51,7 @@ final class MergedListingReader<E> {
             BiFunction<Integer, Listing, Page<E, byte[]>> read,
             Function<E, byte[]> keyOf,
             Predicate<E> counts,
+            ToLongFunction<E> rowBytes,
             int bytesBesideKey) {}
 
     private final class Partition {
@@ -79,6 +84,7 @@ final class MergedListingReader<E> {
 
     private int missingKeys;
     private int resultBytes;
+    private long rowBytes;
 
     private MergedListingReader(RangeReader ranges, Source<E> source, int limit) {
         this.ranges = ranges;
@@ -93,6 +99,7 @@ final class MergedListingReader<E> {
                         (_, rest) -> ranges.keys(rest),
                         key -> key,
                         _ -> true,
+                        _ -> 0,
                         BYTES_BESIDE_KEY);
         return new MergedListingReader<>(ranges, source, scan.limit()).read(scan.partitions());
     }
@@ -114,6 +121,10 @@ final class MergedListingReader<E> {
                         },
                         entry -> entry.key().bytes(),
                         entry -> entry instanceof RangeEntry.Stored,
+                        entry ->
+                                entry instanceof RangeEntry.Stored<RegisterRow> row
+                                        ? row.value().sizeBytes()
+                                        : 0,
                         BYTES_BESIDE_STRONG_KEY);
         return new Listing.Merged.RegisterPages(
                 partitionRows,
@@ -133,6 +144,7 @@ final class MergedListingReader<E> {
         while (!unread.isEmpty()
                 && missingKeys > 0
                 && ranges.bytesRead() < MAX_BYTES_READ
+                && rowBytes < MAX_ROW_BYTES
                 && resultBytes < MAX_RESULT_BYTES) {
             readPage(unread.remove());
             mergeKeys();
@@ -158,6 +170,7 @@ final class MergedListingReader<E> {
         for (E entry : page.entries()) {
             byte[] key = source.keyOf().apply(entry);
             partition.entries.add(entry);
+            rowBytes += source.rowBytes().applyAsLong(entry);
             resultBytes += key.length + source.bytesBesideKey();
             if (source.counts().test(entry)) {
                 unmergedKeys.add(key);

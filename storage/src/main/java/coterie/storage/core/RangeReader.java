@@ -33,6 +33,7 @@ final class RangeReader {
     private final WriteBuffers buffers;
     private final UpcomingReads queuedReads;
     private long bytesRead;
+    private long rowBytes;
 
     /**
      * @param queuedReads the beginnings of the range reads that wait for this thread
@@ -78,6 +79,11 @@ final class RangeReader {
             RecordLookup buffered = overlays.get(recordKey);
             return buffered != null ? buffered : view.record(recordKey);
         }
+    }
+
+    /** The size of the rows that were read so far. */
+    long rowBytes() {
+        return rowBytes;
     }
 
     /** The work so far. A key counts with its value, but at least with a fixed size. */
@@ -297,6 +303,7 @@ final class RangeReader {
                             value == null
                                     ? new Decoded<>(null, VersionDigest.NONE, 0)
                                     : decoder.decode(at);
+                    rowBytes += decoded.bytes();
                     bytesRead += Math.max(PageReader.MIN_BYTES_PER_KEY, decoded.bytes());
                     if (decoded.tombstone() != null) {
                         byte[] lastAdded =

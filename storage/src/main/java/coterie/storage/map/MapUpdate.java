@@ -61,4 +61,11 @@ public record MapUpdate(
         }
         return false;
     }
+
+    /** About what the added entries take of the heap, each with its objects. */
+    public long heapBytes() {
+        return added.stream()
+                .mapToLong(entry -> 128L + entry.field().length() + entry.text().length())
+                .sum();
+    }
 }

@@ -90,6 +90,15 @@ public final class Quota {
         return exhausted;
     }
 
+    /** Acquires memory for work that can wait, unless that would fill more than half the quota. */
+    boolean tryAcquireSpare(long bytes) {
+        boolean isSpare = used() + bytes <= limit / 2;
+        if (isSpare) {
+            forceAcquire(bytes);
+        }
+        return isSpare;
+    }
+
     /** Counts an amount that is already in use, even if it exceeds the limit. */
     public void forceAcquire(long amount) {
         used.addAndGet(amount);

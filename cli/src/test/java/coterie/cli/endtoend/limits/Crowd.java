@@ -116,10 +116,14 @@ final class Crowd {
         Await.until(
                 request.method() + " " + request.target() + " is served",
                 () -> {
-                    responses.add(exchange(url, 0, request, () -> {}));
+                    responses.add(sendOnce(url, request));
                     return !isRetried.test(responses.getLast());
                 });
         return responses.getLast();
+    }
+
+    static Response sendOnce(String url, Request request) throws InterruptedException {
+        return exchange(url, 0, request, () -> {});
     }
 
     private interface Pause {

@@ -68,6 +68,8 @@ final class LargestRequests {
         for (int i = 0; i < KEYS; i++) {
             writes.add(request("PUT", path("kv", "b", "value", i), BINARY, value));
             writes.add(request("PUT", path("strong", "b", "value", i), BINARY, value));
+            writes.add(request("PUT", path("kv", "b", "doomed", i), BINARY, value));
+            writes.add(request("PUT", path("strong", "b", "doomed", i), BINARY, value));
             writes.add(request("PUT", path("strong", "b", "quotes", i), "text/plain", filled('"')));
             writes.add(request("PUT", path("strong", "b", "controls", i), "text/plain", filled(1)));
         }
@@ -98,6 +100,21 @@ final class LargestRequests {
                             first,
                             1_000,
                             i -> entry("names", "k".repeat(395) + i, "\"op\":\"put\",\"json\":1")));
+        }
+        for (int first = 0; first < 10_000; first += 100) {
+            int offset = first;
+            writes.add(
+                    request(
+                            "PUT",
+                            "/v1/transactions/names" + first,
+                            JSON,
+                            keysBody(
+                                    100,
+                                    i ->
+                                            entry(
+                                                    "names",
+                                                    "k".repeat(395) + (offset + i),
+                                                    "\"json\":1"))));
         }
         writes.add(dynamo("BatchWriteItem", batchWrite(0)));
         writes.add(dynamo("BatchWriteItem", batchWrite(25)));
@@ -192,7 +209,9 @@ final class LargestRequests {
 
     private List<Case> listingCases(String method, String prefix) {
         return method.equals("DELETE")
-                ? List.of(same("prefix", request(method, prefix + "b?prefix=written")))
+                ? List.of(
+                        same("values", request(method, prefix + "b?prefix=doomed")),
+                        same("keys", request(method, prefix + "names?limit=10000&all=true")))
                 : List.of(
                         same("keys", request(method, prefix + "names?limit=10000")),
                         same(

@@ -201,15 +201,24 @@ class RouteLimitsTest {
         return sizes;
     }
 
+    private static boolean isServing(PartitionableCluster cluster, int node)
+            throws InterruptedException {
+        return Crowd.sendOnce(
+                                cluster.url(node),
+                                new Request("GET", "/health/live", Map.of(), new byte[0]))
+                        .status()
+                != 0;
+    }
+
     /** Lets the remaining cases say something. */
-    private static void restartCrashedNodes(PartitionableCluster cluster) {
-        List<Integer> crashed =
-                IntStream.range(0, NODES)
-                        .filter(node ->
-                                ProcessHandle.of(requireNonNull(cluster.process(node)).pid())
-                                        .isEmpty())
-                        .boxed()
-                        .toList();
+    private static void restartCrashedNodes(PartitionableCluster cluster)
+            throws InterruptedException {
+        List<Integer> crashed = new ArrayList<>();
+        for (int node = 0; node < NODES; node++) {
+            if (!isServing(cluster, node)) {
+                crashed.add(node);
+            }
+        }
         crashed.forEach(cluster::kill);
         crashed.forEach(cluster::launch);
         crashed.forEach(node ->

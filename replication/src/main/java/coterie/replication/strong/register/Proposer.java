@@ -279,6 +279,7 @@ public class Proposer {
     private void accept(BatchResult result) {
         phase = Phase.ACCEPTING;
         chosen = null;
+        promises.clear(); // each has a copy of the value
         pendingResult = result;
         result.appliedWrites().forEach(proposal -> proposal.markSent(ballot));
         votes.clear();
@@ -305,6 +306,7 @@ public class Proposer {
     private void endRound(@Nullable ChosenState lastChosen) {
         phase = Phase.IDLE;
         batch = List.of();
+        promises.clear();
         pendingResult = null;
         chosen = lastChosen;
     }

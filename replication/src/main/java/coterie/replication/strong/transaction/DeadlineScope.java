@@ -8,10 +8,14 @@ import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.strong.register.FencingToken;
 import coterie.ring.Key;
+import coterie.storage.memory.Quota;
+import coterie.storage.memory.ReadWindow;
+import coterie.storage.memory.Reservation;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +42,8 @@ final class DeadlineScope {
     private final long timeoutNanos;
     private final long deadline;
     private final Environment.Timer timer;
+    private final Reservation memory;
+    private final ReadWindow reads;
     private Failure timeoutCause = new Failure.NotReady("timed out between two steps");
     private int failures;
 
@@ -54,6 +60,8 @@ final class DeadlineScope {
      */
     DeadlineScope(TransactionEnvironment context, long timeoutNanos, Consumer<Failure> onTimeout) {
         this.context = context;
+        this.memory = new Reservation(context.memory());
+        this.reads = new ReadWindow(context.memory());
         this.timeoutNanos = timeoutNanos;
         this.deadline = context.environment().nanos() + timeoutNanos;
         this.timer =
@@ -67,7 +75,8 @@ final class DeadlineScope {
     }
 
     /**
-     * Ends the scope instead of retrying, once two full sets of requests in a row have been shed.
+     * Ends the scope instead of retrying, once there is no memory for a value, or two full sets of
+     * requests in a row have been shed.
      */
     void giveUpIfOverloaded(Runnable listener) {
         onOverloaded = listener;
@@ -76,6 +85,11 @@ final class DeadlineScope {
     void end() {
         hasEnded = true;
         timer.cancel();
+    }
+
+    /** Also counts the values of this scope that wait for its thread. */
+    Reservation memory() {
+        return memory;
     }
 
     boolean isOpen() {
@@ -109,10 +123,23 @@ final class DeadlineScope {
 
     /** Sends a request once, with its timeout capped at the scope's remaining time. */
     void send(StrongRequest request, Consumer<StrongOutcome> listener) {
+        if (request.action() instanceof StrongRequest.Inspect) {
+            reads.submit(onRead -> send(request, onRead, listener));
+        } else {
+            send(request, _ -> {}, listener);
+        }
+    }
+
+    /**
+     * @param onRead receives the size of the outcome, even if the scope has ended
+     */
+    private void send(
+            StrongRequest request, LongConsumer onRead, Consumer<StrongOutcome> listener) {
         long remainingNanos = remainingNanos();
         // Timers stop while the machine is suspended, and the transaction record may have been
         // purged meanwhile, so check the clock too.
         if (hasEnded || remainingNanos <= 0) {
+            onRead.accept(0);
             return;
         }
         long nanos =
@@ -120,7 +147,47 @@ final class DeadlineScope {
                         remainingNanos - remainingNanos / RESPONSE_MARGIN_DIVISOR,
                         request.timeoutNanos());
         context.requestSender()
-                .accept(request.withTimeout(nanos), outcome -> onOutcome(outcome, listener));
+                .accept(
+                        request.withTimeout(nanos),
+                        outcome -> handOver(request.action(), outcome, onRead, listener));
+    }
+
+    /**
+     * Runs on the shard of the key. That shard may read hundreds of values before this one takes
+     * the first from its mailbox, so they are counted while they wait.
+     */
+    private void handOver(
+            StrongRequest.Action action,
+            StrongOutcome outcome,
+            LongConsumer onRead,
+            Consumer<StrongOutcome> listener) {
+        long bytes = outcome instanceof StrongOutcome.RawRegister raw ? raw.state().heapBytes() : 0;
+        long heldBytes = bytes < Quota.MIN_POOLED_BYTES ? 0 : bytes;
+        if (heldBytes > 0 && !memory.tryAdd(heldBytes)) {
+            if (action instanceof StrongRequest.Inspect) {
+                context.mailbox()
+                        .post(() -> {
+                            giveUp();
+                            onRead.accept(bytes);
+                            onOutcome(Failure.Overloaded.OVERLOADED, listener);
+                        });
+                return;
+            }
+            memory.add(heldBytes); // only a read can be reported as shed after it has run
+        }
+        context.mailbox()
+                .post(() -> {
+                    memory.release(heldBytes);
+                    onRead.accept(bytes);
+                    onOutcome(outcome, listener);
+                });
+    }
+
+    private void giveUp() {
+        if (!hasEnded && onOverloaded != null) {
+            end();
+            onOverloaded.run();
+        }
     }
 
     private void onOutcome(StrongOutcome outcome, Consumer<StrongOutcome> listener) {
@@ -139,9 +206,8 @@ final class DeadlineScope {
         }
         boolean isShed = outcome instanceof Failure shed && shed.isOverload();
         consecutiveOverloads = isShed ? consecutiveOverloads + 1 : 0;
-        if (!hasEnded && onOverloaded != null && consecutiveOverloads > 2 * MAX_CONCURRENCY) {
-            end();
-            onOverloaded.run();
+        if (consecutiveOverloads > 2 * MAX_CONCURRENCY) {
+            giveUp();
         }
         if (!hasEnded) {
             listener.accept(outcome);

@@ -9,7 +9,7 @@ import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
-import coterie.storage.memory.Quota;
+import coterie.storage.memory.Reservation;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,11 +29,12 @@ final class SnapshotRead {
 
     private final DeadlineScope scope;
     private final Transactions transactions;
-    private final Quota memory;
+
     private final List<Key> keys;
     private final Consumer<SnapshotOutcome> listener;
     private final SortedMap<Key, StrongOutcome.Found> values = new TreeMap<>();
     private final Map<Key, Revision> revisions = new HashMap<>();
+    private Reservation memory;
     private long valueBytes;
     private long reservedBytes;
     private @Nullable SnapshotOutcome rejection;
@@ -57,7 +58,7 @@ final class SnapshotRead {
             Consumer<SnapshotOutcome> listener) {
         this.scope = new DeadlineScope(context, timeoutNanos, this::respond);
         this.transactions = transactions;
-        this.memory = context.memory();
+        this.memory = scope.memory();
         this.keys = keys;
         this.listener = listener;
     }
@@ -95,6 +96,7 @@ final class SnapshotRead {
 
     private void readAll(DeadlineScope readScope, Runnable onDone) {
         dropValues();
+        memory = readScope.memory();
         DeadlineScope.forEachConcurrently(
                 keys,
                 (key, onKeyDone) -> {
@@ -133,7 +135,7 @@ final class SnapshotRead {
         valueBytes += found.content().sizeBytes();
         if (valueBytes > SnapshotOutcome.MAX_BYTES) {
             rejection = SnapshotOutcome.TooLarge.TOO_LARGE;
-        } else if (memory.reserve(found.content().heapBytes(), reservedBytes) != null) {
+        } else if (!memory.tryAdd(found.content().heapBytes())) {
             rejection = Failure.Overloaded.OVERLOADED;
         } else {
             reservedBytes += found.content().heapBytes();

@@ -34,6 +34,7 @@ class SnapshotReadTest {
         TransactionEnvironment environment =
                 new TransactionEnvironment(
                         new FakeEnvironment(time),
+                        Runnable::run,
                         _ -> {},
                         new Quota("bytes", 1 << 20),
                         (request, listener) -> {

@@ -189,6 +189,7 @@ final class TransactionSimulation {
                     new Transactions(
                             new TransactionEnvironment(
                                     this,
+                                    Runnable::run,
                                     _ -> {},
                                     new Quota("bytes", Long.MAX_VALUE),
                                     this::sendToRegister),
