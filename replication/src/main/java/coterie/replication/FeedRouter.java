@@ -14,6 +14,7 @@ import coterie.replication.feed.EventReader;
 import coterie.replication.feed.FeedPoll;
 import coterie.replication.feed.KeyWatch;
 import coterie.replication.feed.SharedEventReader;
+import coterie.replication.shard.JobQueue;
 import coterie.ring.Key;
 import coterie.storage.ChangeFilter;
 import coterie.storage.ChangeScan;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FeedRouter implements ChangeFeeds {
     private final Shards shards;
+    private final List<JobQueue<FeedPoll, FeedPoll>> wokenPolls;
     private final KeyValueStore ordinaryKeys;
     private final StrongKeyRouter strongKeys;
     private final List<EventReader> ordinaryReaders;
@@ -34,6 +36,7 @@ final class FeedRouter implements ChangeFeeds {
 
     FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter strongKeys) {
         this.shards = shards;
+        this.wokenPolls = shards.stream().map(shard -> FeedPoll.newQueue(shard.context())).toList();
         this.ordinaryKeys = ordinaryKeys;
         this.strongKeys = strongKeys;
         this.ordinaryReaders = shards.stream().map(shard -> newReader(shard, false)).toList();
@@ -51,6 +54,7 @@ final class FeedRouter implements ChangeFeeds {
         FeedPoll poll =
                 new FeedPoll(
                         shard.context(),
+                        wokenPolls.get(index),
                         request,
                         (filter.forRegisters() ? strongReaders : ordinaryReaders).get(index),
                         listener);

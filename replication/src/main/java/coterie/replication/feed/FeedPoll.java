@@ -6,6 +6,7 @@ import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.FeedRequest;
 import coterie.replication.shard.Environment;
+import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.FeedPeerRequest;
@@ -30,19 +31,32 @@ public final class FeedPoll extends Operation<FeedOutcome> {
     /** The maximum time between passes while shards are unavailable or still being indexed. */
     private static final int BEHIND_POLL_MILLIS = 500;
 
+    /** One write can wake thousands of polls, whose passes would crowd out all other requests. */
+    private static final int MAX_WOKEN_PASSES = 128;
+
+    private final JobQueue<FeedPoll, FeedPoll> wokenPolls;
     private final EventReader reader;
     private FeedRequest request;
     private @Nullable FeedPass pass;
+    private @Nullable Consumer<FeedPoll> onTurnEnded;
+
+    /** Creates the queue that the polls of one shard share. */
+    public static JobQueue<FeedPoll, FeedPoll> newQueue(ShardContext shard) {
+        return new JobQueue<>(
+                shard.environment(), MAX_WOKEN_PASSES, FeedPoll::startTurn, (_, _) -> {});
+    }
 
     /** May be called on any thread. */
     public FeedPoll(
             ShardContext shard,
+            JobQueue<FeedPoll, FeedPoll> wokenPolls,
             FeedRequest request,
             EventReader reader,
             Consumer<FeedOutcome> listener) {
         super(shard, request.waitNanos(), listener);
         this.request = request;
         this.reader = reader;
+        this.wokenPolls = wokenPolls;
     }
 
     public void start() {
@@ -60,8 +74,34 @@ public final class FeedPoll extends Operation<FeedOutcome> {
         }
     }
 
-    private void startPass() {
+    private void wake() {
         abandonRequests();
+        wokenPolls.add(this);
+    }
+
+    private void startTurn(Consumer<FeedPoll> onEnded) {
+        onTurnEnded = onEnded;
+        if (hasEnded()) {
+            endTurn();
+        } else {
+            startPass();
+        }
+    }
+
+    private void endTurn() {
+        Consumer<FeedPoll> onEnded = onTurnEnded;
+        onTurnEnded = null;
+        if (onEnded != null) {
+            onEnded.accept(this);
+        }
+    }
+
+    @Override
+    protected void onEnded() {
+        endTurn();
+    }
+
+    private void startPass() {
         BucketProperties bucket = shard().rings().bucketProperties(request.filter().bucket());
         long nowMillis = shard().clusterClock().trustedMillisOrRequestGrant();
         FeedCursor since = request.since();
@@ -89,6 +129,7 @@ public final class FeedPoll extends Operation<FeedOutcome> {
     }
 
     private void onPassFinished(FeedOutcome outcome) {
+        endTurn();
         if (outcome instanceof FeedOutcome.Events page
                 && page.events().isEmpty()
                 && remainingNanos() > 0) {
@@ -108,7 +149,7 @@ public final class FeedPoll extends Operation<FeedOutcome> {
     }
 
     private void awaitChanges(FeedCursor cursor, int millis) {
-        Environment.Timer timer = schedule(millis * 1_000_000L, this::startPass);
+        Environment.Timer timer = schedule(millis * 1_000_000L, this::wake);
         cursor.positions()
                 .forEach((source, position) -> {
                     ChangeScan scan =
@@ -122,7 +163,7 @@ public final class FeedPoll extends Operation<FeedOutcome> {
                                             millis),
                             _ -> {
                                 timer.cancel();
-                                startPass();
+                                wake();
                             },
                             _ -> {});
                 });
