@@ -18,6 +18,7 @@ import coterie.replication.membership.JoinHandler;
 import coterie.replication.membership.JoinResponse;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
+import coterie.replication.rollback.ProcessRun;
 import coterie.replication.shard.ShardDependencies;
 import coterie.replication.transport.PeerSettings;
 import coterie.replication.transport.PeerTransport;
@@ -106,7 +107,10 @@ public final class Server {
         ClusterId clusterId = bootstrap.clusterId();
         MetadataLogFile.Content storedLog = bootstrap.metadataLog();
         this.ownAddress = AdvertisedAddress.of(identity, storedLog, storage.addressFile());
-        long runId = new SecureRandom().nextLong(1, Long.MAX_VALUE);
+        long runId =
+                ProcessRun.newId(
+                        storage.directoryId().value(),
+                        new SecureRandom().nextLong(1, Long.MAX_VALUE));
         PeerSettings peerSettings = peerSettings(bootstrap, runId);
         this.vertx = vertx;
         this.transport =

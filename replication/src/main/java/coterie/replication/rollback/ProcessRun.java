@@ -3,7 +3,7 @@ package coterie.replication.rollback;
 /**
  * One run of a node's process, from start to stop, and how far it has progressed.
  *
- * @param id random, so that no two runs share it
+ * @param id see {@link #newId}
  * @param checkpoint a counter within the run, incremented periodically during writes and at each
  *     change of the cluster metadata
  * @param position the storage position: the sum of the shards' durable commit numbers
@@ -23,6 +23,18 @@ public record ProcessRun(long id, long checkpoint, long position, long runOrder)
 
     /** Stored for a local run whose position is unknown. It passes every position check. */
     static final long UNKNOWN_POSITION = Long.MAX_VALUE;
+
+    private static final long DIRECTORY_BITS = (1 << 24) - 1;
+
+    /** The random part tells runs apart. The rest says to which directory the run belongs. */
+    public static long newId(long directoryId, long random) {
+        return (random & ~DIRECTORY_BITS) | (directoryId & DIRECTORY_BITS);
+    }
+
+    /** False for the runs of releases before 0.10.0, whose ids are entirely random. */
+    boolean belongsTo(long directoryId) {
+        return id == newId(directoryId, id);
+    }
 
     /** Combines two observations of the same run, keeping the furthest progress. */
     ProcessRun merged(ProcessRun other) {

@@ -230,7 +230,8 @@ record ReturnCheck(
 
     /**
      * A directory can be registered before any member has stored its run. No run of this directory
-     * is ordered before a registration or run that it heard of while it was new.
+     * is ordered before a registration or run that it heard of while it was new. It may not have
+     * heard of the registered directory's last runs, so for that one only the registration counts.
      */
     private boolean isReplaced(Collection<Reply> replies, @Nullable Registration other) {
         return other != null
@@ -238,7 +239,10 @@ record ReturnCheck(
                 && !isReadmitted
                 && (history.beganBefore(other.sinceMillis())
                         || replies.stream()
-                                .anyMatch(
-                                        r -> showsThePast(r) && history.beganBefore(r.witnessed)));
+                                .filter(this::showsThePast)
+                                .map(Reply::witnessed)
+                                .anyMatch(run ->
+                                        !run.belongsTo(other.current())
+                                                && history.beganBefore(run)));
     }
 }

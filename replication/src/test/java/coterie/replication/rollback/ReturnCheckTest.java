@@ -79,6 +79,8 @@ class ReturnCheckTest {
                     such a copy before a purge,         8, 0,  0, 600, 1000,   0, -,          outdated
                     an unrecorded older directory,      8, 0,  0, 600,    0, 400, -,          replaced
                     the same if accepted,               8, 0,  0, 600, 1000, 400, accepted,   replaced
+                    a late run of the predecessor,     42, 0,  0, 600,    0, 400, -,          REPAIR
+                    a run of a registered successor,   42, 0,  0, 600,    0, 501, -,          replaced
                     an unrecorded younger directory,    8, 0,  0, 400,    0, 400, -,          REPAIR
                     a snapshot of an unrecorded one,    7, 4, 60, 500,    0, 400, -,          REPAIR
                     a later registration,               0, 0,  0,   0,    0, 501, -,          replaced

@@ -6,6 +6,7 @@ import coterie.replication.api.Freshness;
 import coterie.replication.api.GetRequest;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.rollback.ProcessRun;
 import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.EventListener;
@@ -150,7 +151,7 @@ final class SimulatedProcess {
 
     private RollbackInputs rollbackInputs(SplittableRandom random) {
         return new RollbackInputs(
-                random.nextLong(),
+                ProcessRun.newId(machine.directoryId().value(), random.nextLong()),
                 machine.storedRunHistory(),
                 machine.fileIdentity(),
                 newStateStore(machine.runHistoryDisk(), random, "its run history"),
