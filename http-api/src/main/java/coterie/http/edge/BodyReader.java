@@ -38,6 +38,7 @@ public final class BodyReader {
     /** A large document, the text that the parser extracts from it, and the decoded values. */
     private static final int PARSED_COPIES = 3;
 
+    private static final String BODY_LIMIT = "this route's body size limit of";
     private static final byte[] EMPTY = {};
 
     private final HttpExchange exchange;
@@ -100,10 +101,18 @@ public final class BodyReader {
         new BodyReader(exchange, limitBytes, false, onBody).start();
     }
 
-    public static Problem tooLarge(String subject, int limitBytes) {
+    /**
+     * @param kind what the limit applies to, such as {@code value}
+     */
+    public static Problem tooLarge(String subject, String kind, int limitBytes) {
         return Problem.of(
                         ProblemCode.VALUE_TOO_LARGE,
-                        subject + " exceeds the value size limit of " + limitBytes + " bytes")
+                        subject
+                                + " exceeds the "
+                                + kind
+                                + " size limit of "
+                                + limitBytes
+                                + " bytes")
                 .with("limit", limitBytes);
     }
 
@@ -112,9 +121,11 @@ public final class BodyReader {
                 limitBytes == exchange.sender().quotas().bytesIn().limit()
                         ? "this client's share of limits.bytes, which is"
                         : switch (exchange.telemetry().operation()) {
-                            case PUT, STRONG_PUT -> "the value size limit of";
+                            case PUT, STRONG_PUT ->
+                                    isParsed ? BODY_LIMIT : "the value size limit of";
+                            case UPDATE -> "the update size limit of";
                             case BATCH -> "the batch size limit of";
-                            default -> "this route's body size limit of";
+                            default -> BODY_LIMIT;
                         };
         return Problem.of(
                         ProblemCode.VALUE_TOO_LARGE,

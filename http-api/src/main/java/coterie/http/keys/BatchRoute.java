@@ -244,7 +244,8 @@ public record BatchRoute(
             int maxBytes = MapUpdateBody.maxBytes(route.maxValueBytes());
             if (json.length > maxBytes) {
                 throw new RequestRejectedException(
-                        BodyReader.tooLarge("the update of " + json.length + " bytes", maxBytes));
+                        BodyReader.tooLarge(
+                                "the update of " + json.length + " bytes", "update", maxBytes));
             }
             String requestId = StrongKeyHeaders.requestId("id", fields.optional("id"));
             return route.keyOperations()
@@ -281,6 +282,7 @@ public record BatchRoute(
                 throw new RequestRejectedException(
                         BodyReader.tooLarge(
                                 "the value of " + value.sizeBytes() + " bytes",
+                                "value",
                                 route.maxValueBytes()));
             }
             return value == null ? KeyWrite.Store.DELETE : new KeyWrite.Store(value);

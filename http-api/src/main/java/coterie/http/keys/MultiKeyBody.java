@@ -39,7 +39,8 @@ final class MultiKeyBody {
             int bytes = part.newValue() == null ? 0 : part.newValue().sizeBytes();
             if (bytes > maxValueBytes) {
                 throw new RequestRejectedException(
-                        BodyReader.tooLarge("the value of '" + part.key() + "'", maxValueBytes)
+                        BodyReader.tooLarge(
+                                        "the value of '" + part.key() + "'", "value", maxValueBytes)
                                 .withKey(part.key()));
             }
             totalBytes += bytes;

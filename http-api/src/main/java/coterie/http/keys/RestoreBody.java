@@ -126,7 +126,8 @@ final class RestoreBody {
                                 ? content.contentType().getBytes(UTF_8).length
                                 : 0);
         if (bytes > maxBytes) {
-            throw new RequestRejectedException(BodyReader.tooLarge("the key's record", maxBytes));
+            throw new RequestRejectedException(
+                    BodyReader.tooLarge("the key's record", "record", maxBytes));
         }
     }
 }

@@ -76,6 +76,6 @@ class RestoreBodyTest {
         assertThat(parse(Map.of("contentType", "a", "base64", new byte[limit - 41])).values())
                 .hasSize(1);
         assertThatThrownBy(() -> parse(Map.of("contentType", "a", "base64", new byte[limit - 40])))
-                .hasMessageContaining(limit + " bytes");
+                .hasMessageContaining("the record size limit of " + limit + " bytes");
     }
 }

@@ -63,9 +63,13 @@ class DynamoEndpointTest {
     @AutoClose private final ApiServer api = start(new Secrets(List.of("k".repeat(32))));
 
     private ApiServer start(Secrets keys) {
+        return start(keys, LIMIT_BYTES);
+    }
+
+    private ApiServer start(Secrets keys, int limitBytes) {
         ApiServer server =
                 new ApiServer(
-                        ApiServer.limits(LIMIT_BYTES),
+                        ApiServer.limits(limitBytes),
                         new AccessPolicy(
                                 Secrets.NONE,
                                 new HostCheck(Set.of(), true),
@@ -269,10 +273,20 @@ class DynamoEndpointTest {
                 call("PutItem", HOST, "A: " + "b".repeat(HttpEdge.MAX_HEADER_BYTES)),
                 400,
                 "Validation");
-        assertError(
-                send(api, request("PutItem", HOST).replace(": 2", ": " + (LIMIT_BYTES + 1))),
-                413,
-                "Request");
+        Response oversized =
+                send(api, request("PutItem", HOST).replace(": 2", ": " + (LIMIT_BYTES + 1)));
+        assertError(oversized, 413, "Request");
+        assertThat(oversized.text()).contains("limits.bytes, which is " + LIMIT_BYTES + " bytes");
+    }
+
+    @Test
+    void aBodyAbove16MibNamesThatLimit() {
+        try (ApiServer large = start(Secrets.NONE, 1 << 30)) {
+            Response response = send(large, request("PutItem", HOST).replace(": 2", ": 16777217"));
+
+            assertError(response, 413, "Request");
+            assertThat(response.text()).contains("body size limit of 16777216 bytes");
+        }
     }
 
     @Test
