@@ -40,7 +40,7 @@ public final class DataDirectory implements AutoCloseable {
     public static final String CORRUPT_SHARD_PREFIX = "corrupt-shard-";
 
     private static final System.Logger LOG = System.getLogger(DataDirectory.class.getName());
-    private static final String PLACEHOLDER_PREFIX = "placeholder-";
+    static final String PLACEHOLDER_PREFIX = "placeholder-";
 
     static final String SHARD_PREFIX = "shard-";
     public static final String METADATA_FILE_NAME = "coterie.agreement";

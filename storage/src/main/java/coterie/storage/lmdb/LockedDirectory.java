@@ -61,8 +61,21 @@ public final class LockedDirectory implements AutoCloseable {
      * @throws IOException if it cannot be read or written
      */
     public static LockedDirectory acquire(Path path) throws IOException {
-        OwnerOnly.tighten(OwnerOnly.createDirectory(path), LockedDirectory::canHoldData);
+        OwnerOnly.tighten(
+                OwnerOnly.createDirectory(path), isShared(path), LockedDirectory::canHoldData);
         return acquireUnchanged(path);
+    }
+
+    /** Whether other programs have directories in it, as in /var/lib. */
+    private static boolean isShared(Path path) throws IOException {
+        try (Stream<Path> entries = Files.list(path)) {
+            return entries.filter(entry -> Files.isDirectory(entry) && !canHoldData(entry))
+                    .map(entry -> String.valueOf(entry.getFileName()))
+                    .anyMatch(name ->
+                            !name.equals("lost+found")
+                                    && !name.equals(NativeCode.DIRECTORY_NAME)
+                                    && !name.startsWith(DataDirectory.PLACEHOLDER_PREFIX));
+        }
     }
 
     private static boolean canHoldData(Path entry) {

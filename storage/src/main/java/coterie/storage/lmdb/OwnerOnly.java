@@ -71,12 +71,15 @@ public final class OwnerOnly {
      * A volume may belong to root, and admit the node through its group (Kubernetes' fsGroup) or
      * admit everybody. The node cannot change such a directory, and a command that root runs must
      * not lock the node out. Whoever may write to the directory therefore keeps access to it, and
-     * the permissions of the entries protect the data.
+     * the permissions of the entries protect the data. The same holds for the other programs that
+     * share a directory.
      */
-    static void tighten(Path directory, Predicate<Path> canHoldData) throws IOException {
+    static void tighten(Path directory, boolean isShared, Predicate<Path> canHoldData)
+            throws IOException {
         int mode = (int) Files.getAttribute(directory, MODE);
         boolean isClosed =
-                (mode & OTHERS_WRITE) == 0
+                !isShared
+                        && (mode & OTHERS_WRITE) == 0
                         && revoke(directory, (mode & GROUP_WRITE) == 0 ? GROUP | OTHERS : OTHERS);
         try (Stream<Path> entries = Files.list(directory)) {
             for (Path entry : entries.filter(canHoldData).toList()) {

@@ -319,6 +319,22 @@ final class DataDirectoryTest {
         assertThat(mode(path().resolve("foreign"))).isEqualTo("rwxr-xr-x");
     }
 
+    /** Closing a directory such as /var/lib would lock other programs out of their own data. */
+    @ParameterizedTest
+    @CsvSource({"postgresql, rwxr-xr-x", "lost+found, rwx------", "native, rwx------"})
+    void openingLeavesADirectoryOpenThatOtherProgramsUse(String subdirectory, String after)
+            throws IOException {
+        openAllShardsAndClose();
+        Files.createDirectories(path().resolve(subdirectory));
+        Files.setAttribute(path(), "unix:mode", 0755);
+        Files.setAttribute(path().resolve("shard-0"), "unix:mode", 0755);
+
+        LockedDirectory.acquire(path()).close();
+
+        assertThat(mode(path())).isEqualTo(after);
+        assertThat(mode(path().resolve("shard-0"))).isEqualTo("rwx------");
+    }
+
     @Test
     void fileThatRootReplacesKeepsItsOwner() throws IOException {
         DurableFile file = new DurableFile(parent, "file");
