@@ -206,6 +206,7 @@ class ScreenshotsTest {
         browser.type("Key", "coffee");
         browser.type("Next value", "espresso");
         browser.choose("Write quorum (W)", "3");
+        browser.choose("Quorum type", "sloppy");
         browser.press("Write");
         // The README and console.md name these nodes.
         browser.awaitText(
