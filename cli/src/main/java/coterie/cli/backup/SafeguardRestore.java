@@ -1,15 +1,12 @@
 package coterie.cli.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.cli.api.ApiClient;
+import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ProblemException;
-import coterie.http.document.TokensDocument;
 import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /** Restores access tokens and raises fencing tokens before any data arrives. */
 record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
@@ -42,69 +39,33 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
                 || cluster.id().equals(manifest.cluster())) {
             return;
         }
-        List<Grant> before =
-                tokens().stream()
-                        .filter(token -> token.name().equals(Credential.ANONYMOUS))
-                        .flatMap(token -> token.roles().stream())
-                        .map(Grant::parse)
-                        .toList();
-        List<Grant> now = anonymousGrants();
+        AnonymousAccess before =
+                new AnonymousAccess(
+                        tokens().stream()
+                                .filter(token -> token.name().equals(Credential.ANONYMOUS))
+                                .flatMap(token -> token.roles().stream())
+                                .toList());
+        AnonymousAccess now = AnonymousAccess.of(cluster.api());
         List<String> opened =
                 selection.entries().stream()
-                        .filter(entry ->
-                                !reads(before, entry.source()) && reads(now, entry.target()))
+                        .filter(entry -> !before.reads(entry.source()) && now.reads(entry.target()))
                         .map(RestoreSelection.Entry::title)
                         .toList();
         if (opened.isEmpty()) {
             return;
         }
+        String remedy =
+                tokens().isEmpty()
+                        ? "run "
+                        : "add --tokens and use an admin token of the backup. Or run ";
         throw new ProblemException(
-                """
-                not-restored: %s, because the backup's cluster protected the %s%s, \
-                which anybody could read here without an access token.
-                %s
-                To restore the data unprotected, as for a drill, use --allow-open.\
-                """
+                "not-restored: %s, because %s"
                         .formatted(
                                 outcome,
-                                opened.getFirst(),
-                                opened.size() == 1 ? "" : " and " + (opened.size() - 1) + " more",
-                                remedy()));
-    }
-
-    private String remedy() {
-        String create =
-                "'coterie token create NAME --role admin', and run the command with that token.";
-        if (!holders().isEmpty()) {
-            return "To protect it, revoke 'anonymous', or create it again with fewer roles.";
-        }
-        return tokens().isEmpty()
-                ? "To protect it, run " + create
-                : "To protect it, add --tokens and use an admin token of the backup. Or run "
-                        + create;
-    }
-
-    private static boolean reads(List<Grant> grants, String bucket) {
-        return grants.stream().anyMatch(grant -> grant.allows(Grant.Role.READ, bucket));
-    }
-
-    private List<Grant> anonymousGrants() {
-        JsonNode caller = cluster.api().caller();
-        Stream<String> roles =
-                isAnonymous(caller)
-                        ? caller.path("roles").valueStream().map(JsonNode::asText)
-                        : holders().stream()
-                                .filter(holder -> holder.name().equals(Credential.ANONYMOUS))
-                                .flatMap(holder -> holder.roles().stream());
-        return roles.map(Grant::parse).toList();
-    }
-
-    /** Empty unless the caller is an admin. */
-    private List<TokensDocument.Holder> holders() {
-        ApiClient.ApiResponse response = cluster.api().get("/v1/tokens");
-        return response.status() == 401 || response.status() == 403
-                ? List.of()
-                : response.as(TokensDocument.class).tokens();
+                                AnonymousAccess.describe(
+                                        opened,
+                                        cluster.api(),
+                                        remedy + AnonymousAccess.CREATE_TOKEN)));
     }
 
     private static boolean isAnonymous(JsonNode caller) {

@@ -3,6 +3,7 @@ package coterie.cli.transfer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import coterie.cli.api.AnonymousAccess;
 import coterie.cli.records.ExportLine;
 import coterie.cli.records.LineBuffer;
 import coterie.cli.transfer.ExportIndex.BucketPart;
@@ -11,6 +12,8 @@ import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.Item;
 import coterie.http.ExportDocuments;
 import coterie.http.keys.ObjectDocument;
+import coterie.replication.membership.metadata.Credential;
+import coterie.replication.membership.metadata.Grant;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.server.BackupDefect;
@@ -26,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the directory of {@code export-all} from backups. A second run starts over. */
 final class BackupExport implements BackupReader.ItemVisitor {
@@ -89,7 +93,8 @@ final class BackupExport implements BackupReader.ItemVisitor {
                 .withTables(tables)
                 .withSource(
                         backups.metadata().strong().fencingFloor(),
-                        backups.metadata().isStrictByDefault())
+                        backups.metadata().isStrictByDefault(),
+                        anonymousAccess(backups.metadata().credentials()))
                 .save(directory, files.size(), null, 0);
         return keyCount;
     }
@@ -136,5 +141,15 @@ final class BackupExport implements BackupReader.ItemVisitor {
             files.put(part, file);
         }
         return file;
+    }
+
+    /** Null without access tokens, because a node backup does not show a root token. */
+    private static @Nullable AnonymousAccess anonymousAccess(Map<String, Credential> credentials) {
+        if (credentials.isEmpty()) {
+            return null;
+        }
+        Credential anonymous = credentials.get(Credential.ANONYMOUS);
+        List<Grant> grants = anonymous == null ? List.of() : anonymous.grants();
+        return new AnonymousAccess(grants.stream().map(Grant::toString).toList());
     }
 }

@@ -2,6 +2,7 @@ package coterie.cli.transfer;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.DefaultQuorum;
@@ -86,7 +87,9 @@ final class ClusterBuckets {
     ExportIndex newExportIndex() {
         return ExportIndex.begin(api.clusterId(), properties, parts.stream().toList())
                 .withSource(
-                        ClusterSetup.fencingFloorOf(api), defaultQuorum == DefaultQuorum.STRICT);
+                        ClusterSetup.fencingFloorOf(api),
+                        defaultQuorum == DefaultQuorum.STRICT,
+                        AnonymousAccess.of(api));
     }
 
     private void addBucketsOf(ApiClient member) {

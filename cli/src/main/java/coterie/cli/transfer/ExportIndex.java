@@ -4,9 +4,11 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.options.KeyParameters;
+import coterie.replication.membership.metadata.Grant;
 import coterie.replication.strong.lock.FencingFloor;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param tables the DynamoDB tables. Without any, versions before 0.5.0 can read the index
  * @param fencingFloor the source's fencing floor, which an import must exceed
  * @param strictByDefault whether a sloppy quorum among the properties was a choice
+ * @param anonymousRoles what the source allowed without an access token, or null if unknown
  * @param lengths the file lengths of the finished parts
  * @param after the last key written to the first unfinished part, or null
  * @param bytes the length of that part's file up to that key
@@ -39,6 +42,7 @@ public record ExportIndex(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, TableDefinition> tables,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) long fencingFloor,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean strictByDefault,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable List<String> anonymousRoles,
         List<BucketPart> parts,
         List<Long> lengths,
         @Nullable String after,
@@ -124,6 +128,7 @@ public record ExportIndex(
         return Stream.of(cluster, properties, parts, lengths).allMatch(Objects::nonNull)
                 && fencingFloor >= 0
                 && fencingFloor <= FencingFloor.MAX
+                && (anonymousRoles == null || anonymousRoles.stream().allMatch(ExportIndex::isRole))
                 && lengths.size() <= parts.size()
                 && lengths.stream().allMatch(Objects::nonNull)
                 && parts.stream().allMatch(part -> part != null && part.bucket() != null)
@@ -139,18 +144,30 @@ public record ExportIndex(
                                                 .allMatch(Objects::nonNull));
     }
 
-    public static ExportIndex begin(
-            String cluster, Map<String, JsonNode> properties, List<BucketPart> parts) {
-        return new ExportIndex(cluster, properties, Map.of(), 0, false, parts, List.of(), null, 0);
+    private static boolean isRole(@Nullable String text) {
+        try {
+            var _ = Grant.parse(String.valueOf(text));
+            return true;
+        } catch (IllegalArgumentException _) {
+            return false;
+        }
     }
 
-    ExportIndex withSource(long floor, boolean isStrictByDefault) {
+    public static ExportIndex begin(
+            String cluster, Map<String, JsonNode> properties, List<BucketPart> parts) {
+        return new ExportIndex(
+                cluster, properties, Map.of(), 0, false, null, parts, List.of(), null, 0);
+    }
+
+    ExportIndex withSource(
+            long floor, boolean isStrictByDefault, @Nullable AnonymousAccess anonymous) {
         return new ExportIndex(
                 cluster,
                 properties,
                 tables,
                 floor,
                 isStrictByDefault,
+                anonymous == null ? null : anonymous.roles(),
                 parts,
                 lengths,
                 after,
@@ -171,6 +188,7 @@ public record ExportIndex(
                 definitions,
                 fencingFloor,
                 strictByDefault,
+                anonymousRoles,
                 allParts,
                 List.of(),
                 null,
@@ -202,6 +220,7 @@ public record ExportIndex(
                 allTables,
                 current.fencingFloor,
                 current.strictByDefault,
+                current.anonymousRoles,
                 allParts,
                 lengths.subList(0, intact),
                 continuesPart ? after : null,
@@ -245,6 +264,7 @@ public record ExportIndex(
                         tables,
                         fencingFloor,
                         strictByDefault,
+                        anonymousRoles,
                         parts,
                         completeLengths,
                         lastKey,

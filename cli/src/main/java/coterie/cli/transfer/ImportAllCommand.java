@@ -1,6 +1,7 @@
 package coterie.cli.transfer;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.DefaultQuorum;
@@ -18,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
@@ -51,6 +53,13 @@ public final class ImportAllCommand implements Subcommand {
             description = "list rejected lines and continue, instead of stopping at the first")
     private boolean skipsRejectedLines;
 
+    @Option(
+            names = "--allow-open",
+            description =
+                    "import data that needed an access token, even if anybody can read it in this"
+                            + " cluster")
+    private boolean allowsOpen;
+
     @Parameters(paramLabel = "DIR", description = "the directory that 'export-all' wrote")
     private Path directory = Path.of("");
 
@@ -68,8 +77,12 @@ public final class ImportAllCommand implements Subcommand {
                         .requireImportable();
             }
         }
+        boolean isOtherCluster = !export.cluster().equals(api.clusterId());
+        if (isOtherCluster && !allowsOpen) {
+            requireProtection(api, export);
+        }
         setProperties(api, export);
-        if (!export.cluster().equals(api.clusterId())) {
+        if (isOtherCluster) {
             new ClusterSetup(client.memberClients(api), api.status().members())
                     .raiseFencingFloor(
                             export.fencingFloor(),
@@ -126,6 +139,28 @@ public final class ImportAllCommand implements Subcommand {
         }
         throw new ProblemException(
                 "not-imported: " + directory + " does not contain a finished export; " + reason);
+    }
+
+    /** Fails if anybody could read data that needed an access token in the export's cluster. */
+    private static void requireProtection(ApiClient api, ExportIndex export) {
+        List<String> roles = export.anonymousRoles();
+        if (roles == null) {
+            return;
+        }
+        AnonymousAccess before = new AnonymousAccess(roles);
+        AnonymousAccess now = AnonymousAccess.of(api);
+        List<String> opened =
+                export.parts().stream()
+                        .filter(part -> !before.reads(part.bucket()) && now.reads(part.bucket()))
+                        .map(part -> (part.table() ? "table '" : "bucket '") + part.bucket() + "'")
+                        .distinct()
+                        .toList();
+        if (!opened.isEmpty()) {
+            throw new ProblemException(
+                    "not-imported: nothing was changed, because "
+                            + AnonymousAccess.describe(
+                                    opened, api, "run " + AnonymousAccess.CREATE_TOKEN));
+        }
     }
 
     private void setProperties(ApiClient api, ExportIndex export) {

@@ -139,7 +139,7 @@ class SafeguardRestoreTest {
         Path nodeBackup = directory.resolve("imported.zip");
         Path converted = directory.resolve("converted");
         try (EmbeddedCluster cluster = start("imported")) {
-            cluster.run(0, "import-all", directory.resolve("dump")).assertSuccess();
+            cluster.run(0, "import-all", directory.resolve("dump"), "--allow-open").assertSuccess();
             assertThat(nextFencingToken(cluster.api(0))).isGreaterThan(highestFencingToken);
 
             send(
@@ -252,21 +252,54 @@ class SafeguardRestoreTest {
     }
 
     @Test
-    void aBackupRemembersThatOnlyARootTokenProtectedItsCluster() throws Exception {
+    void aBackupAndAnExportRememberThatOnlyARootTokenProtectedTheirCluster() throws Exception {
         String token = "r".repeat(32);
         Path file = Files.writeString(directory.resolve("root-token"), token);
         Path saved = directory.resolve("root-backup");
+        Path dump = directory.resolve("root-dump");
         SettingSources settings =
                 new SettingSources().flag(Setting.ROOT_TOKEN_FILE, file.toString());
         try (EmbeddedCluster source = new EmbeddedCluster(directory.resolve("root"), 1, settings)) {
             send(as(token, source), "PUT", "/v1/kv/pay/ann", "1").requireSuccess();
             source.run(0, "backup-all", saved, option(token)).assertSuccess();
+            source.run(0, "export-all", dump, option(token)).assertSuccess();
         }
         try (EmbeddedCluster target = start("rootless")) {
             CliResult result = target.run(0, "restore-all", saved, "--work", directory);
 
             assertStaysEmpty(result, target.api(0));
             assertThat(result.err()).contains("token create").doesNotContain("--tokens");
+            assertStaysEmpty(target.run(0, "import-all", dump), target.api(0));
+        }
+    }
+
+    @Test
+    void protectedDataIsNotImportedWhereItWouldBeOpen() throws Exception {
+        Path dump = directory.resolve("dump");
+        Path converted = directory.resolve("protected");
+        Path readable = directory.resolve("readable");
+        CliResult.run(
+                        "export-all",
+                        converted.toString(),
+                        "--from-backups=" + directory.resolve("n1.zip"))
+                .assertSuccess();
+        try (EmbeddedCluster cluster = start("import-open")) {
+            assertStaysEmpty(cluster.run(0, "import-all", dump), cluster.api(0));
+            assertStaysEmpty(cluster.run(0, "import-all", converted), cluster.api(0));
+            assertThat(nextFencingToken(cluster.api(0))).isOne();
+
+            String own =
+                    option(
+                            cluster.run(0, "token", "create", "own", "--role=admin")
+                                    .assertSuccess());
+            cluster.run(0, "import-all", dump, own).assertSuccess();
+            cluster.run(0, "token", "create", "anonymous", "--role=read:pay", own).assertSuccess();
+            assertThat(cluster.run(0, "import-all", dump, own).err())
+                    .contains("not-imported", "revoke 'anonymous'");
+            cluster.run(0, "export-all", readable, own).assertSuccess();
+        }
+        try (EmbeddedCluster cluster = start("import-readable")) {
+            cluster.run(0, "import-all", readable).assertSuccess();
         }
     }
 
