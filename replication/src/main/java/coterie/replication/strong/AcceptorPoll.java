@@ -118,6 +118,7 @@ final class AcceptorPoll extends Operation<Void>
     boolean reserveOrShed() {
         hasDroppedReply = !tryReserveMemory(shard().recordMemory().expectedBytes(key));
         if (hasDroppedReply) {
+            replicaStates.put(shard().self(), ReplicaState.OVERLOADED);
             finish(null);
         }
         return !hasDroppedReply;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.Node;
 import coterie.replication.ShardFixture;
 import coterie.replication.api.Failure;
+import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
@@ -22,6 +23,7 @@ import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
+import coterie.ring.Target;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.memory.Quota;
 import coterie.storage.version.Content;
@@ -29,6 +31,7 @@ import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,6 +99,45 @@ class RecordMemoryUsageTest {
 
         assertThat(readOutcomes).hasSize(2).containsOnly(Failure.Overloaded.OVERLOADED);
         assertThat(fixture.count(Event.REQUEST_SHED)).isEqualTo(2);
+    }
+
+    @Test
+    void keyThatWasLargeIsShedWithoutBeingRead() {
+        fixture.store(
+                fixture.n1(),
+                KEY,
+                ShardFixture.siblingsWithCounter(2, new Content("a/b", new byte[300_000])));
+        get(KEY, 2);
+        fixture.advanceMillis(BEYOND_TIMEOUT_MILLIS);
+        readOutcomes.clear();
+        leaveMemoryFor(3);
+
+        get(KEY, 2);
+
+        // Storage would respond only in a later task.
+        assertThat(readOutcomes).containsExactly(Failure.Overloaded.OVERLOADED);
+        assertThat(memory.expectedBytes(KEY)).isGreaterThanOrEqualTo(300_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "OVERLOADED, OVERLOADED, TIMEOUT, true",
+        "OVERLOADED, OK, UNREACHABLE, true",
+        "OVERLOADED, TIMEOUT, UNREACHABLE, false",
+        "OK, PENDING, TIMEOUT, false"
+    })
+    void failureIsAnOverloadIfOnlySheddingPreventedTheQuorum(
+            ReplicaState first, ReplicaState second, ReplicaState third, boolean isOverload) {
+        List<Failure.ReplicaReport> replicas =
+                Stream.of(first, second, third)
+                        .map(state ->
+                                new Failure.ReplicaReport(Target.primary(new NodeId("n1")), state))
+                        .toList();
+        Failure.QuorumNotMet failure =
+                new Failure.QuorumNotMet(2, 0, replicas, Failure.Outcome.NOTHING_DONE);
+
+        assertThat(failure.isOverload()).isEqualTo(isOverload);
+        assertThat(failure.withUnknownOutcome().isOverload()).isFalse();
     }
 
     /** If n1 is not a replica, it may admit many reads before the first record arrives. */

@@ -3,6 +3,7 @@ package coterie.replication.strong.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
+import coterie.replication.api.Failure;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
@@ -14,7 +15,10 @@ import coterie.replication.testkit.FakeEnvironment;
 import coterie.ring.Epoch;
 import coterie.storage.memory.Quota;
 import coterie.storage.testkit.VirtualTime;
+import coterie.storage.version.Content;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -62,5 +66,46 @@ class SnapshotReadTest {
     void keyThatMayHaveBeenWrittenAndPurgedIsReadAgain() {
         assertThat(roundsIfLaterReadsFind(absent(new Ballot(1, 5, 7), Epoch.FIRST))).isEqualTo(3);
         assertThat(roundsIfLaterReadsFind(absent(Ballot.NONE, Epoch.FIRST.next()))).isEqualTo(3);
+    }
+
+    @Test
+    void valuesCountWhileTheyWaitInTheMailbox() {
+        Quota memory = new Quota("bytes", 8 << 20);
+        Deque<Runnable> mailbox = new ArrayDeque<>();
+        StrongOutcome large =
+                new StrongOutcome.RawRegister(
+                        new RegisterState(
+                                new Version(1, 1),
+                                new Content("a/b", new byte[1_000_000]),
+                                null,
+                                new RecentWrites(List.of(), Ballot.NONE)),
+                        Epoch.FIRST);
+        Transactions transactions =
+                new Transactions(
+                        new TransactionEnvironment(
+                                new FakeEnvironment(new VirtualTime()),
+                                mailbox::add,
+                                _ -> {},
+                                memory,
+                                (_, listener) -> listener.accept(large)),
+                        () -> new Version(1, 1));
+        List<SnapshotOutcome> outcomes = new ArrayList<>();
+
+        for (int i = 0; i < 32; i++) {
+            transactions.snapshot(
+                    List.of(ShardFixture.key(1), ShardFixture.key(2)),
+                    1_000_000_000L,
+                    outcomes::add);
+        }
+        assertThat(memory.used()).isBetween(memory.limit() / 2, memory.limit() + (1 << 20));
+        while (!mailbox.isEmpty()) {
+            mailbox.remove().run();
+        }
+
+        assertThat(outcomes)
+                .hasSize(32)
+                .contains(Failure.Overloaded.OVERLOADED)
+                .hasAtLeastOneElementOfType(SnapshotOutcome.Taken.class);
+        assertThat(memory.used()).isZero();
     }
 }
