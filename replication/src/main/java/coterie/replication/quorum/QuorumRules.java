@@ -48,8 +48,16 @@ public record QuorumRules(
     /**
      * Whether the read's settings promise that it sees every write with the bucket's w: only
      * primaries count, and R + W > N.
+     *
+     * <p>A session's majority serves its own guarantees. It must not make a bucket with a low or
+     * sloppy quorum depend on further replicas of the earlier settings.
      */
     public boolean promisesOverlap(QuorumSpec read) {
+        if (read.kind() == Quorum.Kind.SESSION
+                && isAffectedByChange(read)
+                && !promisesOverlap(null, null, bucket.kind())) {
+            return false;
+        }
         Quorum own = read.resolve(memberCount);
         return !own.isSloppy() && own.required() >= bucket.w().overlap(own.n());
     }

@@ -35,6 +35,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Scripted scenarios for session requests, and for strict reads after a change of N. */
 class SessionTest {
@@ -168,6 +170,45 @@ class SessionTest {
         cluster.isolate(preferenceList.get(0));
         configureBucket(5, Conflict.SIBLINGS, true);
         assertThat(read(4, Kind.STRICT)).containsExactly("old");
+    }
+
+    /** The change cannot finish, and older writes may be only on the node that is down. */
+    private void changeNWithoutTheLastNode(int r, int w, Kind kind) {
+        cluster.isolate(preferenceList.getLast());
+        setQuorums(5, 1, 1, kind);
+        setQuorums(2, r, w, kind);
+    }
+
+    private void setQuorums(int n, int r, int w, Kind kind) {
+        cluster.applyMetadata(
+                new Command.SetBucket(
+                        "b",
+                        new BucketProperties(
+                                n,
+                                new ReplicaCount.Exactly(r),
+                                new ReplicaCount.Exactly(w),
+                                kind,
+                                Conflict.SIBLINGS)));
+        cluster.advanceMillis(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, STRICT", "1, 1, SLOPPY", "2, 2, SLOPPY"})
+    void withALowOrSloppyQuorumASessionNeedsOnlyMajoritiesWhileNChanges(int r, int w, Kind kind) {
+        changeNWithoutTheLastNode(r, w, kind);
+
+        write(0, putRequest("first", Kind.SESSION));
+        assertThat(read(3, Kind.SESSION)).containsExactly("first");
+        write(2, putRequest(null, Kind.SESSION));
+        assertThat(read(3, Kind.SESSION)).containsExactly("deleted");
+    }
+
+    @Test
+    void withOverlappingQuorumsASessionReadNeedsTheEarlierReplicasLikeAnyOther() {
+        changeNWithoutTheLastNode(2, 2, Kind.STRICT);
+
+        assertThat(read(3, Kind.STRICT)).containsExactly("rejected");
+        assertThat(read(3, Kind.SESSION)).containsExactly("rejected");
     }
 
     @Test
