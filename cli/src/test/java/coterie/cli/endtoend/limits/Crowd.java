@@ -156,18 +156,19 @@ final class Crowd {
             while (!headers.endsWith("\r\n\r\n")) {
                 headers += (char) in.readNBytes(1)[0];
             }
-            if (status < 400) {
+            // If the node responds before the end of the request, it may not close the connection.
+            Matcher length = CONTENT_LENGTH.matcher(headers);
+            boolean hasBody = !request.method().equals("HEAD") && status != 204;
+            if (hasBody && !length.find()) {
                 in.transferTo(OutputStream.nullOutputStream());
                 return new Response(status, "");
             }
-            // After an early rejection, the node waits for the rest of the body before it closes
-            // the connection.
-            Matcher length = CONTENT_LENGTH.matcher(headers);
-            int errorBytes =
-                    length.find() && !request.method().equals("HEAD")
-                            ? Integer.parseInt(length.group(1))
-                            : 0;
-            return new Response(status, new String(in.readNBytes(errorBytes), ISO_8859_1));
+            int bodyBytes = hasBody ? Integer.parseInt(length.group(1)) : 0;
+            if (status < 400) {
+                in.skipNBytes(bodyBytes);
+                return new Response(status, "");
+            }
+            return new Response(status, new String(in.readNBytes(bodyBytes), ISO_8859_1));
         } catch (IOException | IndexOutOfBoundsException e) {
             return new Response(0, "no response from " + url + ": " + e);
         }
