@@ -275,7 +275,9 @@ public final class NodeRoutes {
                 text -> exchange.end(200, METRICS_TYPE, text));
     }
 
-    private String metricsText() {
+    /** A scrape fails if another one replaces the rows of a gauge meanwhile. */
+    private synchronized String metricsText() {
+        repairRoutes.publishGauges();
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         for (NodeId peer : cluster.metadata().membership().states().keySet()) {
             if (!peer.equals(cluster.self())) {

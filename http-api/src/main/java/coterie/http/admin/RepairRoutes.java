@@ -5,6 +5,7 @@ import coterie.http.document.HintsDocument;
 import coterie.http.document.HintsDocument.Unverified;
 import coterie.http.document.NodeDocument;
 import coterie.http.edge.HttpExchange;
+import coterie.replication.api.LagReport;
 import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.Credential;
@@ -34,6 +35,7 @@ public final class RepairRoutes {
     private final HintGauges hintGauges;
     private final RegionMonitor regionMonitor;
     private volatile RepairStatus.RepairState latestState = RepairStatus.RepairState.NONE;
+    private volatile LagReport latestLag = LagReport.UNKNOWN;
 
     public RepairRoutes(
             ClusterView cluster, ClusterChanges changes, RepairStatus status, Meters meters) {
@@ -115,6 +117,12 @@ public final class RepairRoutes {
                 () -> exchange.runOnEventLoop(() -> exchange.sendJson(202, scrubStatus(exchange))));
     }
 
+    /** Replaces the rows of the gauges, so no scrape may run at the same time. */
+    void publishGauges() {
+        hintGauges.refresh();
+        regionMonitor.refresh(latestState, latestLag);
+    }
+
     /**
      * Collects the current repair state from the shards, and then runs the callback on the
      * exchange's event loop.
@@ -124,8 +132,7 @@ public final class RepairRoutes {
                 status.reportLag(lag ->
                         exchange.runOnEventLoop(() -> {
                             latestState = state;
-                            hintGauges.refresh();
-                            regionMonitor.refresh(state, lag);
+                            latestLag = lag;
                             onRefreshed.run();
                         })));
     }
