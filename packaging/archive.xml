@@ -22,6 +22,9 @@
                 <include>CHANGELOG.md</include>
                 <include>docs/**</include>
                 <include>samples/*</include>
+                <include>samples/device-service/*.java</include>
+                <include>samples/device-service/*.py</include>
+                <include>samples/device-service/*.ts</include>
                 <include>samples/express-session/*.js</include>
                 <include>samples/express-session/*.json</include>
                 <include>samples/shopping-cart/pom.xml</include>

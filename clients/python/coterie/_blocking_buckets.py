@@ -137,10 +137,7 @@ class Values(Keys[T]):
         expires: Expiry | None = None,
         timeout: Duration | None = None,
     ) -> Versioned[T]:
-        """Reads, changes and writes a value. For a strong key this is atomic, and `change` may run several times.
-
-        The old value's expiry is not kept, unless you pass it as `expires`.
-        """
+        """Reads, changes and writes a value, which is not atomic. Without `expires`, the value keeps its expiry."""
         return run(self._async.update(key, change, expires=expires, timeout=timeout))
 
     def touch(self, key: str, expires: Expiry, *, timeout: Duration | None = None) -> bool:
@@ -172,6 +169,21 @@ class StrongBucket(Values[T]):
     def snapshot(self, *keys: str, timeout: Duration | None = None) -> list[Versioned[T]]:
         """Reads up to 128 keys at one instant."""
         return run(self._async.snapshot(*keys, timeout=timeout))
+
+    def update(
+        self,
+        key: str,
+        change: Callable[[T | None], T],
+        *,
+        once: str | None = None,
+        expires: Expiry | None = None,
+        timeout: Duration | None = None,
+    ) -> Versioned[T]:
+        """Changes a value atomically. `change` may run several times. Without `expires`, the value keeps its expiry.
+
+        A call that repeats the key and the id `once` changes nothing, and returns the first call's result.
+        """
+        return run(self._async.update(key, change, once=once, expires=expires, timeout=timeout))
 
 
 class MapBucket(Keys[MapValue]):

@@ -61,6 +61,12 @@ class Coterie:
         view._async = self._async.with_headers(headers)
         return view
 
+    def with_once(self, *, bucket: str | None = None, ttl: Duration | None = None) -> Self:
+        """Returns a view that keeps the records of `once` in another bucket, or for another time than one day."""
+        view = copy(self)
+        view._async = self._async.with_once(bucket=bucket, ttl=ttl)
+        return view
+
     def bucket(
         self, name: str, merge: Callable[[T, T], T], *, codec: Codec[T] = JSON, options: Options = Options()
     ) -> Bucket[T]:
@@ -87,14 +93,31 @@ class Coterie:
         """Begins a batch of requests for ordinary keys and maps."""
         return Batch(self._async._sender)
 
+    @overload
     def transact(
-        self, keys: Iterable[StrongKey[Any]], body: Callable[[Transaction], T], *, timeout: Duration | None = None
+        self, body: Callable[[Transaction], T], /, *, once: str | None = None, timeout: Duration | None = None
     ) -> T:
-        """Runs `body` on a snapshot of up to 128 keys, commits its writes atomically, and returns its result.
+        ...
 
-        After a conflict, `body` runs again, so it must have no side effects. If it raises, nothing is written.
+    @overload
+    def transact(
+        self,
+        keys: Iterable[StrongKey[Any]],
+        body: Callable[[Transaction], T],
+        *,
+        once: str | None = None,
+        timeout: Duration | None = None,
+    ) -> T:
+        ...
+
+    def transact(self, keys: Any, body: Any = None, *, once: str | None = None, timeout: Duration | None = None) -> Any:
+        """Runs `body`, commits its writes of up to 128 strong keys atomically, and returns its result.
+
+        `keys` are optional, and are read beforehand in one snapshot. After a conflict, `body` runs again, so it must
+        have no side effects. If it raises, nothing is written. A call that repeats the id `once` changes nothing, and
+        returns the first call's result, which must be plain JSON.
         """
-        return run(self._async.transact(keys, body, timeout=timeout))
+        return run(self._async.transact(keys, body, once=once, timeout=timeout))
 
     def snapshot(self, keys: Iterable[StrongKey[Any]], *, timeout: Duration | None = None) -> list[Versioned[Any]]:
         """Reads up to 128 strong keys of any buckets at one instant."""

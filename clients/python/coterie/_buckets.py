@@ -1,20 +1,31 @@
 """The writes of ordinary keys and strong keys."""
 
 from base64 import b64encode
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
-from typing import Any, Generic, TypeVar
+from typing import Generic, TypeVar
 from uuid import uuid4
 
 import httpx
 
 from ._arguments import Duration, Expiry, expiry_fields, expiry_headers, require, valid_key
-from ._documents import Document, Sibling, parse
+from ._attempts import (
+    Attempt,
+    Name,
+    read_current,
+    read_entries,
+    record_name,
+    reject_request_id,
+    run_attempts,
+    strong_version,
+)
+from ._documents import Document, Sibling, entry_siblings, response_siblings
 from ._errors import CoterieError
-from ._keys import AsyncKeys, Write
-from ._sender import JSON_BODY, OVERLAP, PARTIAL, REQUEST_ID, Sender, resolved
-from ._values import JSON, Codec, Versioned
+from ._keys import AsyncKeys, Write, latest
+from ._sender import FENCE, OVERLAP, PARTIAL, REQUEST_ID, Sender, resolved
+from ._values import Codec, Versioned
 
 T = TypeVar("T")
 
@@ -51,22 +62,30 @@ class AsyncValues(AsyncKeys[T]):
         expires: Expiry | None = None,
         timeout: Duration | None = None,
     ) -> Versioned[T]:
-        """Reads, changes and writes a value. For a strong key this is atomic, and `change` may run several times.
-
-        The old value's expiry is not kept, unless you pass it as `expires`.
-        """
+        """Reads, changes and writes a value, which is not atomic. Without `expires`, the value keeps its expiry."""
         require("change", change, Callable, "a function; overwrite takes a value")
         call = self._within(timeout)
+        reader = call if self._is_strong else call.with_headers(OVERLAP)
+        reject_request_id(call._sender)
 
         async def write(seen: Versioned[T], value: T) -> Versioned[T]:
-            written = await call.put(seen, value, expires=expires)
+            expiry = await reader._kept_expiry(seen) if expires is None else expires
+            written = await call.put(seen, value, expires=expiry)
             return replace(written, partial=True) if self._report_partial(seen.partial) else written
 
         async def prepare() -> Awaitable[Versioned[T]]:
-            seen = await (call if self._is_strong else call.with_headers(OVERLAP)).get(key)
+            seen = await reader.get(key)
             return write(seen, await resolved(change(seen.value)))
 
         return await call._sender.retry_conflicts(prepare)
+
+    async def _kept_expiry(self, seen: Versioned[T]) -> Expiry | None:
+        if seen.expires_at and not self._is_strong:
+            # No conflict reveals a touch of an ordinary key, and the write would undo it.
+            response = await self._sender.send("GET", self._target(seen.key))
+            if times := [sibling.expires_at for sibling in response_siblings(response)]:
+                return latest(times) or "never"
+        return None if seen.value is None else seen.expires_at or "never"
 
     async def touch(self, key: str, expires: Expiry, *, timeout: Duration | None = None) -> bool:
         """Changes the expiry of a value, or of all its live siblings. Returns False if the key is missing."""
@@ -128,6 +147,10 @@ class StrongKey(Generic[T]):
     key: str
     _source: AsyncValues[T] = field(compare=False, repr=False)
 
+    @property
+    def _name(self) -> Name:
+        return Name(**self._source._key_fields(self.key))
+
 
 class AsyncStrongBucket(AsyncValues[T]):
     """Linearizable keys. Each write has a request id, so it takes effect once, however often it is resent."""
@@ -141,12 +164,53 @@ class AsyncStrongBucket(AsyncValues[T]):
     async def snapshot(self, *keys: str, timeout: Duration | None = None) -> list[Versioned[T]]:
         """Reads up to 128 keys at one instant."""
         named = [self.key(key) for key in keys]
-        entries = await read_snapshot(self._sender.within(timeout), named)
-        return [self._entry(entries[key]) for key in named]
+        entries = await read_entries(self._sender.within(timeout), (key._name for key in named))
+        return [self._entry(entries[key._name]) for key in named]
+
+    async def update(
+        self,
+        key: str,
+        change: Callable[[T | None], Awaitable[T] | T],
+        *,
+        once: str | None = None,
+        expires: Expiry | None = None,
+        timeout: Duration | None = None,
+    ) -> Versioned[T]:
+        """Changes a value atomically. `change` may run several times. Without `expires`, the value keeps its expiry.
+
+        A call that repeats the key and the id `once` changes nothing, and returns the first call's result.
+        """
+        if once is None:
+            return await super().update(key, change, expires=expires, timeout=timeout)
+        require("change", change, Callable, "a function; overwrite takes a value")
+        sender, name, expiry = self._sender.within(timeout), self.key(key)._name, expiry_fields(expires)
+        key_bytes = key.encode(errors="surrogateescape")
+        record = record_name(sender, f"update\n{self.name}\n{len(key_bytes)}\n".encode() + key_bytes, once)
+
+        def read(entry: Document) -> T | None:
+            return self._merged(key, entry_siblings(entry), None).value
+
+        async def body(attempt: Attempt[T | None]) -> T | None:
+            if "version" in attempt.reads[record]:
+                return read(attempt.reads[record])
+            value = await resolved(change(read(attempt.reads[name])))
+            fields = self._value_fields(key, value, None)
+            attempt.put(name, fields, expiry)
+            attempt.record(record, fields)
+            return value
+
+        attempt = await run_attempts(sender, [record, name], body, True)
+        version, current = attempt.version or attempt.reads[record]["version"], attempt.reads[name]
+        if attempt.version:
+            current = attempt.expiry(name) | {"version": version}
+            if "expiresAt" not in current and current.get("ttl") != "none":
+                with suppress(CoterieError):  # Only the node knows the time, but the update has succeeded in any case.
+                    current = (await read_current(sender.without(FENCE), [name]))[name]
+        expires_at = latest([current.get("expiresAt")]) if current.get("version") == version else None
+        return Versioned(key, attempt.result, version, expires_at)
 
     def _version(self, response: httpx.Response) -> str | None:
-        # A proxy may have turned the ETag into a weak one.
-        return response.headers.get("ETag", "").removeprefix("W/").strip('"') or None
+        return strong_version(response)
 
     def _written(self, key: str, value: T | None, response: httpx.Response | None) -> Versioned[T]:
         # A delete has an ETag, but no condition on a missing key matches it.
@@ -158,12 +222,3 @@ class AsyncStrongBucket(AsyncValues[T]):
 
     async def _replace_all(self, write: Write) -> httpx.Response:
         return await self._send(write, {REQUEST_ID: self._sender.headers.get(REQUEST_ID) or str(uuid4())}, True)
-
-
-async def read_snapshot(sender: Sender, keys: Sequence[StrongKey[Any]]) -> dict[StrongKey[Any], Document]:
-    distinct = {key: key._source._key_fields(key.key) for key in keys}
-    if not distinct:
-        return {}
-    body = JSON.encode({"keys": list(distinct.values())})
-    response = await sender.send("POST", "/v1/snapshot", JSON_BODY, body, read_only=True)
-    return dict(zip(distinct, parse(response.content, "keys")["keys"], strict=True))

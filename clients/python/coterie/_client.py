@@ -25,8 +25,9 @@ from ._arguments import (
     valid_url,
 )
 from ._asyncio import AsyncTransport
+from ._attempts import read_entries
 from ._batches import AsyncBatch
-from ._buckets import AsyncBucket, AsyncStrongBucket, StrongKey, read_snapshot
+from ._buckets import AsyncBucket, AsyncStrongBucket, StrongKey
 from ._documents import parse
 from ._locks import Lock, OnLoss
 from ._maps import AsyncMapBucket
@@ -39,6 +40,7 @@ T = TypeVar("T")
 Replicas = int | Literal["one", "quorum", "all"]
 
 MAX_TIMEOUT = 86_400  # seconds; sockets reject an infinite timeout
+MIN_ONCE_TTL, MAX_ONCE_TTL = 3600, 36_500 * 86_400  # seconds
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -114,6 +116,16 @@ class AsyncCoterie:
         view._sender = self._sender.with_headers(valid_headers(headers))
         return view
 
+    def with_once(self, *, bucket: str | None = None, ttl: Duration | None = None) -> Self:
+        """Returns a view that keeps the records of `once` in another bucket, or for another time than one day."""
+        name = self._sender.once_bucket if bucket is None else bucket_name(bucket)
+        time = self._sender.once_ttl if ttl is None else seconds("ttl", ttl)
+        if not MIN_ONCE_TTL <= time <= MAX_ONCE_TTL:
+            raise ValueError(f"ttl is {ttl}, but must be from one hour to 36,500 days")
+        view = copy(self)
+        view._sender = replace(self._sender, once_bucket=name, once_ttl=time)
+        return view
+
     def bucket(
         self, name: str, merge: Callable[[T, T], T], *, codec: Codec[T] = JSON, options: Options = Options()
     ) -> AsyncBucket[T]:
@@ -143,35 +155,60 @@ class AsyncCoterie:
     @overload
     async def transact(
         self,
-        keys: Iterable[StrongKey[Any]],
         body: Callable[[Transaction], Awaitable[T]],
+        /,
         *,
+        once: str | None = None,
         timeout: Duration | None = None,
     ) -> T:
         ...
 
     @overload
     async def transact(
-        self, keys: Iterable[StrongKey[Any]], body: Callable[[Transaction], T], *, timeout: Duration | None = None
+        self, body: Callable[[Transaction], T], /, *, once: str | None = None, timeout: Duration | None = None
+    ) -> T:
+        ...
+
+    @overload
+    async def transact(
+        self,
+        keys: Iterable[StrongKey[Any]],
+        body: Callable[[Transaction], Awaitable[T]],
+        *,
+        once: str | None = None,
+        timeout: Duration | None = None,
+    ) -> T:
+        ...
+
+    @overload
+    async def transact(
+        self,
+        keys: Iterable[StrongKey[Any]],
+        body: Callable[[Transaction], T],
+        *,
+        once: str | None = None,
+        timeout: Duration | None = None,
     ) -> T:
         ...
 
     async def transact(
-        self, keys: Iterable[StrongKey[Any]], body: Callable[[Transaction], Any], *, timeout: Duration | None = None
+        self, keys: Any, body: Any = None, *, once: str | None = None, timeout: Duration | None = None
     ) -> Any:
-        """Runs `body` on a snapshot of up to 128 keys, commits its writes atomically, and returns its result.
+        """Runs `body`, commits its writes of up to 128 strong keys atomically, and returns its result.
 
-        After a conflict, `body` runs again, so it must have no side effects. If it raises, nothing is written.
+        `keys` are optional, and are read beforehand in one snapshot. After a conflict, `body` runs again, so it must
+        have no side effects. If it raises, nothing is written. A call that repeats the id `once` changes nothing, and
+        returns the first call's result, which must be plain JSON.
         """
-        return await transact(self._strong().within(timeout), list_of("keys", keys, StrongKey), body)
+        return await transact(self._strong().within(timeout), keys, body, once)
 
     async def snapshot(
         self, keys: Iterable[StrongKey[Any]], *, timeout: Duration | None = None
     ) -> list[Versioned[Any]]:
         """Reads up to 128 strong keys of any buckets at one instant."""
         named = list_of("keys", keys, StrongKey)
-        entries = await read_snapshot(self._strong().within(timeout), named)
-        return [key._source._entry(entries[key]) for key in named]
+        entries = await read_entries(self._strong().within(timeout), (key._name for key in named))
+        return [key._source._entry(entries[key._name]) for key in named]
 
     @asynccontextmanager
     async def lock(

@@ -45,6 +45,8 @@ class Sender:
     on_resend: tuple[Callable[[], None], ...] = ()
     fails_on_partial: bool = False
     outlives_client: bool = False
+    once_bucket: str = "coterie-once"
+    once_ttl: float = 86_400
 
     def within(self, timeout: Duration | None) -> "Sender":
         return self if timeout is None else replace(self, deadline=monotonic() + seconds("timeout", timeout))

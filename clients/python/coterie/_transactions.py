@@ -1,65 +1,138 @@
 """Transactions on strong keys."""
 
-from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
-from uuid import uuid4
+import reprlib
+from base64 import b64encode
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeVar, overload
 
-from ._arguments import Expiry, require
-from ._buckets import StrongKey, read_snapshot
-from ._documents import Document
-from ._sender import FENCE, JSON_BODY, Sender, resolved
+from ._arguments import Expiry, expiry_fields, list_of, require
+from ._attempts import Attempt, record_name, reject_request_id, run_attempts
+from ._blocking import BlockingTransport, run
+from ._blocking_buckets import StrongBucket
+from ._buckets import AsyncStrongBucket, StrongKey
+from ._documents import Document, entry_siblings
+from ._errors import DecodeError
+from ._sender import FENCE, Sender, resolved
 from ._values import JSON
 
 T = TypeVar("T")
 
 
 class Transaction:
-    """One attempt of `transact`. Reads see one snapshot and the attempt's own writes. No method sends a request."""
+    """One attempt of `transact`. Reads see the attempt's own writes, which take effect together at its end.
 
-    def __init__(self, sender: Sender, snapshot: dict[StrongKey[Any], Document]) -> None:
-        self._sender = sender
-        self._snapshot = snapshot
-        self._writes: dict[StrongKey[Any], Document] = {}
-        self._is_open = True
+    Each method takes a strong bucket and a key, or the result of the bucket's `key`.
+    """
 
+    def __init__(self, attempt: Attempt[Any]) -> None:
+        self._attempt = attempt
+
+    @overload
     def get(self, key: StrongKey[T]) -> T | None:
-        """Returns the key's value, or None."""
-        fields = self._fields(key)
-        return key._source._entry(fields | self._writes.get(key, self._snapshot[key])).value
+        ...
 
+    @overload
+    def get(self, bucket: StrongBucket[T], key: str, /) -> T | None:
+        ...
+
+    @overload
+    def get(self, bucket: AsyncStrongBucket[T], key: str, /) -> Coroutine[Any, Any, T | None]:
+        ...
+
+    def get(self, key: Any, name: Any = None) -> Any:
+        """Returns a key's value, or None.
+
+        `get(bucket, key)` reads any key, and is awaited in the asyncio client. `get(key)` takes a declared key, and
+        sends no request.
+        """
+        if isinstance(key, StrongKey):
+            return self._value(self._key(key), self._attempt.writes)
+        is_blocking = isinstance(self._attempt.sender.transport, BlockingTransport)
+        require("the bucket", key, StrongBucket if is_blocking else AsyncStrongBucket, "a strong bucket of this client")
+        read = self._read(self._key(key, name))
+        return run(read) if is_blocking else read
+
+    @overload
     def put(self, key: StrongKey[T], value: T, *, expires: Expiry | None = None) -> None:
-        """Sets the key's value at the commit."""
-        self._writes[key] = self._fields(key) | key._source._value_fields(key.key, value, expires)
+        ...
 
+    @overload
+    def put(
+        self, bucket: StrongBucket[T] | AsyncStrongBucket[T], key: str, value: T, /, *, expires: Expiry | None = None
+    ) -> None:
+        ...
+
+    def put(self, key: Any, value: Any, third: Any = None, *, expires: Expiry | None = None) -> None:
+        """Sets a key's value at the commit. Without `expires`, the key keeps its expiry."""
+        named, new = (self._key(key), value) if isinstance(key, StrongKey) else (self._key(key, value), third)
+        self._attempt.put(named._name, named._source._value_fields(named.key, new, None), expiry_fields(expires))
+
+    @overload
     def delete(self, key: StrongKey[T]) -> None:
-        """Deletes the key at the commit."""
-        self._writes[key] = self._fields(key) | {"delete": True}
+        ...
 
-    def _fields(self, key: StrongKey[T]) -> Document:
-        if not self._is_open:
-            raise RuntimeError("the transaction's function has already returned")
-        if require("the key", key, StrongKey, "the result of a strong bucket's key()") not in self._snapshot:
-            raise ValueError(f"{key} is not among the transaction's keys")
-        if key._source._sender.headers.get(FENCE) not in (None, self._sender.headers.get(FENCE)):
-            raise ValueError(f"{key} is from a fenced view, so call transact on that view")
-        version = self._snapshot[key].get("version")
-        return key._source._key_fields(key.key) | ({"ifVersion": version} if version else {"ifAbsent": True})
+    @overload
+    def delete(self, bucket: StrongBucket[T] | AsyncStrongBucket[T], key: str, /) -> None:
+        ...
 
-    async def _commit(self, result: T) -> T:
-        entries = [self._writes.get(key) or self._fields(key) for key in self._snapshot]
-        self._is_open = False
-        if self._writes:
-            body = JSON.encode({"keys": entries})
-            await self._sender.send("PUT", f"/v1/transactions/{uuid4()}", JSON_BODY, body, resend=True)
+    def delete(self, key: Any, name: Any = None) -> None:
+        """Deletes a key at the commit."""
+        self._attempt.delete(self._key(key, name)._name)
+
+    def _key(self, key: Any, name: Any = None) -> StrongKey[Any]:
+        named = key.key(name) if isinstance(key, (StrongBucket, AsyncStrongBucket)) else key
+        self._attempt.use()
+        return _checked(self._attempt.sender, named)
+
+    async def _read(self, key: StrongKey[T]) -> T | None:
+        writes = dict(self._attempt.writes)
+        if key._name not in writes:
+            await self._attempt.read(key._name)
+        return self._value(key, writes)
+
+    def _value(self, key: StrongKey[T], writes: dict[Any, Document]) -> T | None:
+        entry = writes.get(key._name) or self._attempt.reads.get(key._name)
+        if entry is None:
+            raise ValueError(f"{key} is not among the transaction's keys, so read it with get(bucket, key)")
+        return key._source._entry(key._name._asdict() | entry).value
+
+
+def _checked(sender: Sender, key: StrongKey[T]) -> StrongKey[T]:
+    view = require("the key", key, StrongKey, "a strong bucket and a key, or the result of its key()")._source._sender
+    reject_request_id(view)
+    if view.headers.get(FENCE) not in (None, sender.headers.get(FENCE)):
+        raise ValueError(f"{key} is from a fenced view, so call transact on that view")
+    return key
+
+
+async def transact(sender: Sender, keys: Any, body: Any, once: str | None) -> Any:
+    if body is None and callable(keys):
+        keys, body = (), keys
+    declared = [_checked(sender, key)._name for key in list_of("keys", keys, StrongKey)]
+    require("body", body, Callable, "a function that takes a Transaction")
+    record = None if once is None else record_name(sender, b"transact\n", once)
+
+    async def run_body(attempt: Attempt[Any]) -> Any:
+        if record and "version" in attempt.reads[record]:
+            return _recorded_result(attempt.reads[record])
+        result = await resolved(body(Transaction(attempt)))
+        if record:
+            attempt.record(record, _result_fields(result))
         return result
 
+    return (await run_attempts(sender, [record, *declared] if record else declared, run_body, bool(record))).result
 
-async def transact(sender: Sender, keys: list[StrongKey[Any]], body: Callable[[Transaction], Any]) -> Any:
-    require("body", body, Callable, "a function that takes a Transaction")
 
-    async def prepare() -> Awaitable[Any]:
-        # A snapshot rejects a fencing token. The commit carries it, and fails if a key has changed.
-        transaction = Transaction(sender, await read_snapshot(sender.without(FENCE), keys))
-        return transaction._commit(await resolved(body(transaction)))
+def _result_fields(result: object) -> Document:
+    body = JSON.encode(result)
+    # Unlike ==, repr tells an enum or a Decimal from the plain value that a repeated call would return.
+    if repr(JSON.decode(body)) != repr(result):
+        raise TypeError(f"with once, the result must be plain JSON, but {reprlib.repr(result)} would come back changed")
+    return {"contentType": JSON.content_type, "base64": b64encode(body).decode()}
 
-    return await sender.retry_conflicts(prepare)
+
+def _recorded_result(record: Document) -> Any:
+    try:
+        return JSON.decode(next(entry_siblings(record)).body or b"null")
+    except ValueError as cause:
+        raise DecodeError("undecodable", f"the result that once has recorded: {cause}") from cause

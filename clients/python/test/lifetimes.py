@@ -81,6 +81,7 @@ def public_calls(client: Any) -> Iterator[tuple[str, Callable[..., Any]]]:
         for name, method in getmembers(owner, ismethod):
             if name[0] != "_" and "timeout" in (parameters := signature(method).parameters):
                 required = [each for each in parameters.values() if each.default is each.empty]
+                required += [parameters["body"]] if name == "transact" else []
                 arguments = ["k" if each.kind is each.VAR_POSITIONAL else samples[each.name] for each in required]
                 yield f"{type(owner).__name__}.{name}", partial(method, *arguments)
 

@@ -1,11 +1,22 @@
 import { randomUUID } from "node:crypto";
-import { invalid, nonEmpty, requireFunction } from "./arguments.js";
+import { invalid, nonEmpty, record, requireFunction } from "./arguments.js";
+import { type Entry, siblingsOf } from "./documents.js";
 import { CoterieError } from "./errors.js";
-import { type Expiry, expiryFields, splitExpiry, type WriteOptions } from "./expiry.js";
+import { segment } from "./escaping.js";
+import { type Expiry, expiryFields, latestExpiry, splitExpiry, type WriteOptions } from "./expiry.js";
 import type { HeaderFields, Reply } from "./http.js";
 import { Keys, OVERLAP, PARTIAL, REQUEST_ID, requireVersioned, type Versioned, type WritePolicy } from "./keys.js";
 import { inexactIn } from "./numbers.js";
 import type { Scope } from "./scope.js";
+import {
+  type Attempt,
+  type OnceOption,
+  readCurrent,
+  recordName,
+  rejectRequestId,
+  runAttempts,
+  strongVersion,
+} from "./transaction-attempts.js";
 import type { Request } from "./transport.js";
 import { type Codec, rejectRounded } from "./values.js";
 
@@ -34,22 +45,30 @@ abstract class Values<T> extends Keys<T> {
     return this.write(this.scope.begin(call), key, value, expiry);
   }
 
-  /**
-   * Reads, changes and writes a value. For a strong key this is atomic, and `change` may run several times.
-   * The old value's expiry is not kept, unless you pass it as `expiresAt`.
-   */
+  /** Reads, changes and writes a value, which is not atomic. Unless you set an expiry, the value keeps its own. */
   async update(key: string, change: (value?: T) => T | Promise<T>, options: WriteOptions = {}): Promise<Versioned<T>> {
     requireFunction("change", change);
     const [expiry, call] = splitExpiry(options);
     const scope = this.scope.begin(call);
+    const reader = this.isStrong ? scope : scope.with(OVERLAP);
+    rejectRequestId(scope);
     return scope.retryConflicts(async () => {
-      const seen = this.fromReply(key, await this.read(this.isStrong ? scope : scope.with(OVERLAP), key));
+      const seen = this.fromReply(key, await this.read(reader, key));
       const value = await scope.deadline.bound(change(seen.value));
       return async () => {
-        const written = await this.write(scope, key, value, expiry, seen);
+        const headers = Object.keys(expiry).length > 0 ? expiry : await this.keptExpiry(reader, seen);
+        const written = await this.write(scope, key, value, headers, seen);
         return this.reportPartial(seen.partial) ? { ...written, partial: true } : written;
       };
     });
+  }
+
+  private async keptExpiry(reader: Scope, { key, value, expiresAt }: Versioned<T>): Promise<HeaderFields> {
+    if (value === undefined) return {};
+    // No conflict reveals a touch of an ordinary key, and the write would undo it.
+    const current = expiresAt && !this.isStrong ? this.siblings(key, await this.read(reader, key)) : [];
+    const time = current.length > 0 ? latestExpiry(current) : expiresAt;
+    return splitExpiry(time ? { expiresAt: time } : { ttl: "none" })[0];
   }
 
   /** Changes the expiry of a value, or of all its live siblings. Returns false if the key is missing. */
@@ -101,6 +120,8 @@ export class Bucket<T> extends Values<T> {
   }
 }
 
+export interface StrongUpdateOptions extends WriteOptions, OnceOption {}
+
 export interface StrongKey<T> {
   readonly bucket: StrongBucket<T>;
   readonly key: string;
@@ -115,9 +136,50 @@ export class StrongBucket<T> extends Values<T> {
     return { bucket: this, key: nonEmpty("the key", key) };
   }
 
+  /** Changes a value atomically. `change` may run several times. Unless you set an expiry, the value keeps its own. */
+  override async update(
+    key: string,
+    change: (value?: T) => T | Promise<T>,
+    options: StrongUpdateOptions = {},
+  ): Promise<Versioned<T>> {
+    const { once, ...others } = record(options);
+    if (once === undefined) return super.update(key, change, others);
+    requireFunction("change", change);
+    const { ttl, expiresAt, ...call } = others;
+    const scope = this.scope.begin(call);
+    const name = this.keyFields(key);
+    const octets = segment("the key", key).replace(/%(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+    const recorded = recordName(
+      scope,
+      Buffer.from(`update\n${this.name}\n${octets.length}\n${octets}`, "latin1"),
+      once,
+    );
+    const body = async (attempt: Attempt) => {
+      const first = attempt.entry(recorded);
+      const seen = this.merged(key, siblingsOf(first.version ? first : attempt.entry(name)));
+      if (first.version) return seen;
+      const value = await change(seen.value);
+      const fields = this.valueFields(seen, value, { ttl, expiresAt });
+      attempt.put(name, fields);
+      attempt.record(recorded, fields);
+      return { key, value };
+    };
+    const [result, attempt] = await runAttempts(scope, [recorded, name], body, true);
+    const version = attempt.version ?? attempt.entry(recorded).version;
+    let current: (Partial<Entry> & Pick<Expiry, "ttl">) | undefined = attempt.entry(name);
+    if (attempt.version) {
+      current = { version, ...attempt.expiry(name) };
+      // Only the node knows the time, but the update has succeeded in any case.
+      if (!current.expiresAt && current.ttl !== "none") [current] = await readCurrent(scope, [name]).catch(() => []);
+    }
+    return Object.assign(result, {
+      version,
+      expiresAt: latestExpiry(current?.version === version ? [current ?? {}] : []),
+    });
+  }
+
   protected override version(reply: Reply): string | undefined {
-    // A proxy may have turned the ETag into a weak one.
-    return reply.headers["coterie-version"] ?? reply.headers.etag?.replace(/^W\/|"/g, "");
+    return strongVersion(reply);
   }
 
   protected override replace(scope: Scope, write: Request, version?: string): Promise<Reply> {

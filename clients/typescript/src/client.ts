@@ -1,4 +1,4 @@
-import { invalid, record, rejectUnknown, requireFunction, requireIntegers } from "./arguments.js";
+import { invalid, nonEmpty, record, rejectUnknown, requireFunction, requireIntegers } from "./arguments.js";
 import { Batch } from "./batch.js";
 import { Bucket, StrongBucket } from "./buckets.js";
 import { segment } from "./escaping.js";
@@ -10,7 +10,14 @@ import { Node, NodeSelector } from "./nodes.js";
 import { type CallOptions, defaultHeaders, jsonRequest, Scope } from "./scope.js";
 import { type SendOptions, send } from "./send.js";
 import type { TlsOptions } from "./tls.js";
-import { type AnyKey, type Snapshot, snapshot, type Transaction, transact } from "./transactions.js";
+import {
+  type AnyKey,
+  type Snapshot,
+  snapshot,
+  type Transaction,
+  type TransactOptions,
+  transact,
+} from "./transactions.js";
 import { Transport } from "./transport.js";
 import { type Codec, json } from "./values.js";
 
@@ -74,6 +81,9 @@ export interface Lock extends Lease<Coterie> {}
 /** A test that replaces the global `fetch` expects to see the client's requests. */
 const originalFetch = globalThis.fetch;
 
+const MIN_ONCE_TTL_MS = 3_600_000;
+const MAX_ONCE_TTL_MS = 36_500 * 86_400_000;
+
 const propertiesPath = (bucket: string) => `/v1/buckets/${segment("the bucket name", bucket)}`;
 
 function headersOf({ n, r, w, quorum, session, ...unknown }: Options): HeaderFields {
@@ -134,6 +144,19 @@ export class Coterie {
     return view;
   }
 
+  /** A view that keeps the records of `once` in another bucket, or for another time than one day. */
+  withOnce(settings: { bucket?: string; ttlMs?: number }): Coterie {
+    const { transport, headers, deadline, records } = this.scope;
+    const { bucket = records.bucket, ttlMs = records.ttlMs, ...unknown } = record(settings);
+    rejectUnknown(unknown);
+    if (!Number.isInteger(ttlMs) || ttlMs < MIN_ONCE_TTL_MS || ttlMs > MAX_ONCE_TTL_MS) {
+      throw new RangeError(invalid("ttlMs", ttlMs, "an integer from one hour to 36,500 days").message);
+    }
+    const view: Coterie = Object.create(this);
+    view.scope = new Scope(transport, headers, deadline, { bucket: nonEmpty("the bucket name", bucket), ttlMs });
+    return view;
+  }
+
   /** Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated. */
   bucket<T>(name: string, merge: (first: T, second: T) => T, options: Options & { codec?: Codec<T> } = {}): Bucket<T> {
     if (typeof merge !== "function") throw new TypeError(`the bucket '${name}' needs a merge function`);
@@ -165,9 +188,17 @@ export class Coterie {
     return snapshot(this.scope.begin(options), keys);
   }
 
-  /** Changes up to 128 strong keys atomically. `body` runs again after a conflict. If it throws, nothing changes. */
-  async transact<R>(keys: readonly AnyKey[], body: (tx: Transaction) => R, options?: CallOptions): Promise<Awaited<R>> {
-    return transact(this.scope.begin(options), keys, body);
+  /**
+   * Changes up to 128 strong keys atomically, and returns the result of `body`, which runs again after a conflict.
+   * If it throws, nothing changes. With `once`, the result must be plain JSON or undefined.
+   */
+  transact<R>(body: (tx: Transaction) => R, options?: TransactOptions): Promise<Awaited<R>>;
+  /** Reads the keys beforehand, in one snapshot. */
+  transact<R>(keys: readonly AnyKey[], body: (tx: Transaction) => R, options?: TransactOptions): Promise<Awaited<R>>;
+  async transact(...given: unknown[]): Promise<unknown> {
+    const [keys, body, options = {}] = typeof given[0] === "function" ? [[], ...given] : given;
+    const { once, ...call } = record(options as TransactOptions);
+    return transact(this.scope.begin(call), keys as AnyKey[], body as (tx: Transaction) => unknown, once);
   }
 
   /** Acquires a lock, or fails with the code `locked`. Release it, or declare it with `await using`. */

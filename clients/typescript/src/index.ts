@@ -1,6 +1,6 @@
 export type { Batch } from "./batch.js";
 export type { BatchResult } from "./batch-sender.js";
-export type { Bucket, StrongBucket, StrongKey } from "./buckets.js";
+export type { Bucket, StrongBucket, StrongKey, StrongUpdateOptions } from "./buckets.js";
 export {
   type BucketProperties,
   type ClientOptions,
@@ -26,5 +26,5 @@ export type { MapBucket, MapChanges, MapUpdateOptions, MapValue } from "./maps.j
 export type { CallOptions } from "./scope.js";
 export type { SendOptions } from "./send.js";
 export type { TlsOptions } from "./tls.js";
-export type { Snapshot, Transaction } from "./transactions.js";
+export type { Snapshot, Transaction, TransactOptions } from "./transactions.js";
 export { bytes, type Codec, json, text } from "./values.js";

@@ -266,7 +266,7 @@ export abstract class Keys<T> {
     return isMarkedPartial(reply) ? Object.assign(read, { partial: true }) : read;
   }
 
-  private siblings(key: string, { status, headers, body }: Reply): Sibling[] {
+  protected siblings(key: string, { status, headers, body }: Reply): Sibling[] {
     if (status === 404) return [];
     if (status === 304) throw new CoterieError("http-304", `'${key}' matches the header If-None-Match`, status);
     if (status !== 300) return [{ body, contentType: headers["content-type"], expiresAt: headers["coterie-expires"] }];

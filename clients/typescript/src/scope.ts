@@ -48,19 +48,21 @@ export class Scope {
     readonly transport: Transport,
     readonly headers: HeaderFields = {},
     readonly deadline = new Deadline(),
+    /** Where and for how long `once` keeps its records. */
+    readonly records = { bucket: "coterie-once", ttlMs: 86_400_000 },
   ) {}
 
   with(headers: HeaderFields): Scope {
-    return new Scope(this.transport, { ...this.headers, ...headers }, this.deadline);
+    return new Scope(this.transport, { ...this.headers, ...headers }, this.deadline, this.records);
   }
 
   without(...names: string[]): Scope {
     const others = Object.entries(this.headers).filter(([name]) => !names.includes(name));
-    return new Scope(this.transport, Object.fromEntries(others), this.deadline);
+    return new Scope(this.transport, Object.fromEntries(others), this.deadline, this.records);
   }
 
   until(signal: AbortSignal): Scope {
-    return new Scope(this.transport, this.headers, this.deadline.until(signal));
+    return new Scope(this.transport, this.headers, this.deadline.until(signal), this.records);
   }
 
   /** A header that the caller has set for the call, a view or the client. */
@@ -76,7 +78,7 @@ export class Scope {
     if (timeoutMs !== undefined) requireIntegers({ timeoutMs }, 0);
     if (signal !== undefined && typeof signal?.aborted !== "boolean") throw invalid("signal", signal, "an AbortSignal");
     const deadline = new Deadline(timeoutMs, signal && [signal]);
-    return new Scope(this.transport, { ...this.headers, ...defaultHeaders(headers) }, deadline);
+    return new Scope(this.transport, { ...this.headers, ...defaultHeaders(headers) }, deadline, this.records);
   }
 
   send(request: Request): Promise<Reply> {

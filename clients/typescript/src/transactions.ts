@@ -1,10 +1,20 @@
-import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { invalid, requireFunction } from "./arguments.js";
 import { StrongBucket, type StrongKey } from "./buckets.js";
-import { type Entry, type Sibling, siblingsOf } from "./documents.js";
+import { bytesOf, type Entry, type Sibling, siblingsOf } from "./documents.js";
+import { DecodeError } from "./errors.js";
 import type { Expiry } from "./expiry.js";
 import { FENCE, type Versioned } from "./keys.js";
-import { jsonRequest, type Scope } from "./scope.js";
+import type { CallOptions, Scope } from "./scope.js";
+import {
+  type Attempt,
+  type OnceOption,
+  readEntries,
+  recordName,
+  rejectRequestId,
+  runAttempts,
+} from "./transaction-attempts.js";
+import { json } from "./values.js";
 
 // biome-ignore lint/suspicious/noExplicitAny: a bucket both takes and returns its values, so `unknown` matches none.
 export type AnyKey = StrongKey<any>;
@@ -14,92 +24,108 @@ export type Snapshot<K extends readonly AnyKey[]> = {
   -readonly [I in keyof K]: K[I] extends StrongKey<infer T> ? Versioned<T> : never;
 };
 
-/** Reads come from one snapshot, and see earlier writes. Writes take effect together when the function returns. */
+export interface TransactOptions extends CallOptions, OnceOption {}
+
+/** Reads see earlier writes. Writes take effect together when the function returns, and keep each key's expiry. */
 export interface Transaction {
+  /** Reads any key. */
+  get<T>(bucket: StrongBucket<T>, key: string): Promise<T | undefined>;
+  /** Returns the value of a declared key, without a request. */
   get<T>(key: StrongKey<T>): T | undefined;
+  put<T>(bucket: StrongBucket<T>, key: string, value: T, expiry?: Expiry): void;
   put<T>(key: StrongKey<T>, value: T, expiry?: Expiry): void;
+  delete<T>(bucket: StrongBucket<T>, key: string): void;
   delete<T>(key: StrongKey<T>): void;
 }
 
-interface Slot {
-  read: Entry;
-  write?: Sibling & { delete?: true };
-}
-
-function idOf(key: AnyKey): string {
+function nameOf(key: AnyKey) {
   if (!(key?.bucket instanceof StrongBucket)) throw invalid("a key", key, "a result of a strong bucket's key()");
-  return `${key.bucket.name}/${key.key}`;
+  return key.bucket.keyFields(key.key);
 }
 
 /** Adds the headers of the keys' buckets, so that a fenced bucket stays fenced. */
 function scopeOf(scope: Scope, keys: readonly AnyKey[]): Scope {
   if (!Array.isArray(keys)) throw invalid("the keys argument", keys, "an array");
-  keys.forEach(idOf);
+  keys.forEach(nameOf);
   const all = [...keys.map((key) => key.bucket.scope.headers), scope.headers];
   const fences = new Set(all.flatMap((headers) => headers[FENCE] ?? []));
   if (fences.size > 1) throw new TypeError(`the keys have the fences ${[...fences].join(" and ")}, but may have one`);
   return scope.with(Object.assign({}, ...all));
 }
 
-async function read(scope: Scope, keys: readonly AnyKey[]): Promise<Map<string, Slot>> {
-  const distinct = new Map(keys.map((key) => [idOf(key), key.bucket.keyFields(key.key)]));
-  if (distinct.size === 0) return new Map();
-  const request = jsonRequest("POST", "/v1/snapshot", { keys: [...distinct.values()] });
-  const entries = (await scope.json<{ keys: Entry[] }>({ ...request, isRead: true }, "keys")).keys;
-  return new Map([...distinct.keys()].map((id, index) => [id, { read: entries[index] as Entry }]));
-}
-
-function slotOf(slots: Map<string, Slot>, key: AnyKey): Slot {
-  const slot = slots.get(idOf(key));
-  if (!slot) throw invalid("the key", idOf(key), `among the transaction's keys: ${[...slots.keys()].join(", ")}`);
-  return slot;
-}
-
 export async function snapshot<K extends readonly AnyKey[]>(scope: Scope, keys: K): Promise<Snapshot<K>> {
-  const slots = await read(scopeOf(scope, keys), keys);
-  return keys.map((key) => key.bucket.fromEntry(slotOf(slots, key).read)) as Snapshot<K>;
+  const entries = await readEntries(scopeOf(scope, keys), keys.map(nameOf));
+  return keys.map((key, index) => key.bucket.fromEntry(entries[index] as Entry)) as Snapshot<K>;
 }
 
-export function transact<R>(base: Scope, keys: readonly AnyKey[], body: (tx: Transaction) => R): Promise<Awaited<R>> {
+function transactionOf(attempt: Attempt): Transaction {
+  /** Returns the key that the arguments begin with, and the remaining arguments. */
+  const use = ([first, ...rest]: unknown[]): [AnyKey, ...unknown[]] => {
+    const key = first instanceof StrongBucket ? first.key(rest.shift() as string) : (first as AnyKey);
+    const scope = scopeOf(attempt.scope, [key]);
+    rejectRequestId(scope);
+    attempt.scope = scope;
+    return [key, ...rest];
+  };
+  const decode = (key: AnyKey, siblings: Sibling[]) => key.bucket.merged(key.key, siblings).value;
+  return {
+    get(...given: unknown[]) {
+      const [key] = use(given);
+      const name = nameOf(key);
+      const { read, write } = attempt.slot(name);
+      const known = write ? (write.delete ? [] : [write]) : read && siblingsOf(read);
+      if (given[0] === key) {
+        if (known) return decode(key, known);
+        throw invalid("the key", `${name.bucket}/${key.key}`, "among the transaction's keys; await get(bucket, key)");
+      }
+      const value = attempt.read(known ? [] : [name]).then(() => decode(key, known ?? siblingsOf(attempt.entry(name))));
+      // A function that throws may leave reads behind, whose failure must not end the process.
+      value.catch(() => {});
+      return value;
+    },
+    put(...given: unknown[]) {
+      const [key, value, expiry = {}] = use(given);
+      const { name, read } = attempt.slot(nameOf(key));
+      attempt.put(name, key.bucket.valueFields(key.bucket.fromEntry({ ...read, ...name }), value, expiry as Expiry));
+    },
+    delete(...given: unknown[]) {
+      attempt.delete(nameOf(use(given)[0]));
+    },
+  };
+}
+
+export async function transact<R>(
+  base: Scope,
+  keys: readonly AnyKey[],
+  body: (tx: Transaction) => R,
+  once: string | undefined,
+): Promise<Awaited<R>> {
   const scope = scopeOf(base, keys);
   requireFunction("the transaction's body", body);
-  return scope.retryConflicts(async () => {
-    // A snapshot takes no fencing token. The commit carries it, and fails if a key has changed.
-    const slots = await read(scope.without(FENCE), keys);
-    const used = new Set<AnyKey>();
-    let isOpen = true;
-    const open = (key: AnyKey) => {
-      if (!isOpen) throw new TypeError("the transaction's function has already returned");
-      used.add(key);
-      return slotOf(slots, key);
-    };
-    const pending = body({
-      get(key) {
-        const { read, write } = open(key);
-        return write?.delete ? undefined : key.bucket.merged(key.key, write ? [write] : siblingsOf(read)).value;
-      },
-      put(key, value, expiry = {}) {
-        const slot = open(key);
-        slot.write = key.bucket.valueFields(key.bucket.fromEntry(slot.read), value, expiry);
-      },
-      delete(key) {
-        open(key).write = { delete: true };
-      },
-    });
-    const result = await scope.deadline.bound(pending);
-    isOpen = false;
-    return () => commit(scopeOf(scope, [...used]), [...slots.values()]).then(() => result);
-  });
+  const record = once === undefined ? undefined : recordName(scope, "transact\n", once);
+  const run = async (attempt: Attempt) => {
+    if (record && attempt.entry(record).version) return recordedResult(attempt.entry(record)) as Awaited<R>;
+    const result = await body(transactionOf(attempt));
+    if (record) attempt.record(record, resultFields(result));
+    return result;
+  };
+  return (await runAttempts(scope, [...(record ? [record] : []), ...keys.map(nameOf)], run, !!record))[0];
 }
 
-async function commit(scope: Scope, slots: Slot[]): Promise<void> {
-  if (!slots.some((slot) => slot.write)) return;
-  const keys = slots.map(({ read: { bucket, key, version }, write }) => ({
-    bucket,
-    key,
-    ...(version ? { ifVersion: version } : { ifAbsent: true }),
-    ...write,
-  }));
-  const request = jsonRequest("PUT", `/v1/transactions/${randomUUID()}`, { keys });
-  await scope.json<{ version: string }>({ ...request, resend: true }, "version");
+/** JSON has no `undefined`, so that result is an empty value. */
+function resultFields(result: unknown): Sibling {
+  const body = Buffer.from(result === undefined ? [] : json().encode(result));
+  if (!isDeepStrictEqual(recordedResult({ body }), result)) {
+    throw invalid("with once, the result", result, "plain JSON, which a repeated call can return unchanged");
+  }
+  return { contentType: "application/json", base64: body.toString("base64") };
+}
+
+function recordedResult(record: Sibling): unknown {
+  try {
+    const body = bytesOf(record);
+    return body.length > 0 ? json().decode(body) : undefined;
+  } catch (cause) {
+    throw new DecodeError("undecodable", `the result that once has recorded: ${cause}`, 0, false, cause);
+  }
 }

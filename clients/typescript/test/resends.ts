@@ -94,10 +94,7 @@ test("a cancelled batch drops the parts and reads that have succeeded", async ()
 test("the request id of a call or a view is sent unchanged", async () => {
   const nodes = new FakeNodes(() => "1");
   const headers = { "Coterie-Request-Id": "pay-1" };
-  await nodes
-    .client()
-    .strongBucket("b")
-    .update("k", () => 2, { headers });
+  await nodes.client().strongBucket("b").overwrite("k", 2, { headers });
   await nodes.client().withHeaders(headers).maps("b").update("k", VISIT, { once: true });
   for (const request of nodes.requests) assert.equal(request.headers.get("coterie-request-id"), "pay-1");
 });

@@ -1,5 +1,6 @@
 package coterie.client;
 
+import java.util.function.Function;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -77,9 +78,31 @@ public final class BlockingCoterie implements AutoCloseable {
         return await(batch.flush());
     }
 
-    /** See {@link Coterie#transact}. */
+    /** See {@link Coterie#transact(Function)}. */
+    public <R extends @Nullable Object> R transact(Function<TransactionScope, R> body) {
+        return transactAndGet(List.of(), body);
+    }
+
+    /** See {@link Coterie#transact(List, Consumer)}. */
     public void transact(List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
-        await(CallingThread.<Void>run(executor -> client.transact(keys, body, executor)));
+        transactAndGet(keys, Coterie.withoutResult(body));
+    }
+
+    /** See {@link Coterie#transactAndGet}. */
+    public <R extends @Nullable Object> R transactAndGet(
+            List<? extends StrongKey<?>> keys, Function<TransactionScope, R> body) {
+        return await(CallingThread.<R>run(executor -> client.transact(keys, body, executor)));
+    }
+
+    /** See {@link Coterie#transact(String, Class, Function)}. */
+    public <R extends @Nullable Object> R transact(String once, Class<R> resultType, Function<TransactionScope, R> body) {
+        return transact(List.of(), once, Codec.json(resultType), body);
+    }
+
+    /** See {@link Coterie#transact(List, String, Codec, Function)}. */
+    public <R extends @Nullable Object> R transact(
+            List<? extends StrongKey<?>> keys, String once, Codec<R> resultCodec, Function<TransactionScope, R> body) {
+        return await(CallingThread.<R>run(executor -> client.transact(keys, once, resultCodec, body, executor)));
     }
 
     /** See {@link Coterie#properties}. */

@@ -34,6 +34,12 @@ public final class BlockingStrongBucket<T> {
                 CallingThread.<Versioned<T>>run(executor -> bucket.update(key, change, executor)));
     }
 
+    /** See {@link StrongBucket#update(String, String, Function)}. */
+    public Versioned<T> update(String key, String once, Function<Optional<T>, T> change) {
+        return await(
+                CallingThread.<Versioned<T>>run(executor -> bucket.update(key, once, change, executor)));
+    }
+
     /** See {@link StrongBucket#put(Versioned, Object)}. */
     public Versioned<T> put(Versioned<T> previous, T value) {
         return await(bucket.put(previous, value));

@@ -46,8 +46,7 @@ public final class Bucket<T> {
     }
 
     /**
-     * Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days. A
-     * write never inherits the expiry of the value that it replaces.
+     * Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days.
      */
     public Bucket<T> expiring(Duration ttl) {
         return withExpiry(WriteExpiry.after(ttl));
@@ -158,8 +157,7 @@ public final class Bucket<T> {
     /**
      * Reads a key, applies the function, and replaces what was read. This is not atomic: a
      * concurrent write becomes a sibling, which the next read merges. The result is {@linkplain
-     * Versioned#isPartial partial} if the read was. The old value's expiry is not kept: see {@link
-     * #expiresAt} and {@link #expiringAt}.
+     * Versioned#isPartial partial} if the read was. The value keeps its expiry, unless this view sets one.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
         return Cancellation.write(update(key, change, Runnable::run));
@@ -167,22 +165,41 @@ public final class Bucket<T> {
 
     CompletableFuture<Versioned<T>> update(
             String key, Function<Optional<T>, T> change, Executor executor) {
-        Bucket<T> exact =
-                new Bucket<>(
+        client.rejectRequestId();
+        Bucket<T> exact = new Bucket<>(
                         client.with(OVERLAP_HEADER, "true"),
                         name,
                         codec.forUpdate(),
                         merge,
                         expiry);
         return Cancellation.readThenWrite(
-                exact.get(key),
+                exact.client.send(request("GET", key)),
                 executor,
-                current -> {
+                read -> {
+                    Versioned<T> current = exact.decode(key, read);
                     T value = change.apply(current.value());
                     return () ->
                             Cancellation.map(
-                                    put(current, value),
+                                    Cancellation.compose(
+                                            exact.expiryOfUpdate(current, read),
+                                            kept -> withExpiry(kept).put(current, value)),
                                     written -> reportPartial(written, current.isPartial()));
+                });
+    }
+
+    private CompletableFuture<WriteExpiry> expiryOfUpdate(Versioned<T> current, Response read) {
+        if (!expiry.equals(WriteExpiry.BUCKET_DEFAULT) || current.value().isEmpty()) {
+            return CompletableFuture.completedFuture(expiry);
+        }
+        if (WriteExpiry.reportedExpiry(read).isEmpty()) {
+            return CompletableFuture.completedFuture(WriteExpiry.NONE);
+        }
+        // No conflict reveals a touch of an ordinary key, and the write would undo it.
+        return Cancellation.map(
+                client.send(request("GET", current.key())),
+                again -> {
+                    Response latest = siblings(again).findAny().isPresent() ? again : read;
+                    return WriteExpiry.keeping(true, WriteExpiry.reportedExpiry(latest));
                 });
     }
 

@@ -1,5 +1,7 @@
 package coterie.client;
 
+import java.util.function.Function;
+import java.util.Optional;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Routing.OtherRegions;
 import java.io.IOException;
@@ -53,13 +55,16 @@ public final class Coterie implements AutoCloseable {
     private final Duration timeout;
     private final Resends resends;
     private final boolean failsOnPartial;
+    private final OnceRecords onceRecords;
 
     private Coterie(
             RequestDispatcher dispatcher,
             Map<String, String> headers,
             Duration timeout,
             Resends resends,
-            boolean failsOnPartial) {
+            boolean failsOnPartial,
+            OnceRecords onceRecords) {
+        this.onceRecords = onceRecords;
         this.failsOnPartial = failsOnPartial;
         this.resends = resends;
         this.timeout = timeout;
@@ -246,7 +251,8 @@ public final class Coterie implements AutoCloseable {
                     headers,
                     timeout,
                     Resends.DEFAULT,
-                    false);
+                    false,
+                    OnceRecords.DEFAULT);
         }
     }
 
@@ -258,7 +264,8 @@ public final class Coterie implements AutoCloseable {
                         headers,
                         timeout,
                         options.allowsResends() ? resends : resends.forbidden(),
-                        failsOnPartial || options.failsOnPartial());
+                        failsOnPartial || options.failsOnPartial(),
+                        onceRecords);
         for (Map.Entry<String, String> header : options.headers().entrySet()) {
             view = view.with(header.getKey(), header.getValue());
         }
@@ -277,22 +284,22 @@ public final class Coterie implements AutoCloseable {
         updated.put(header, Objects.requireNonNull(value, header + " is null"));
         updated.remove(AttemptTag.HEADER);
         HttpClients.checkHeader(header, value);
-        return new Coterie(dispatcher, updated, timeout, resends, failsOnPartial);
+        return new Coterie(dispatcher, updated, timeout, resends, failsOnPartial, onceRecords);
     }
 
     Coterie withoutResends() {
-        return new Coterie(dispatcher, headers, timeout, resends.forbidden(), failsOnPartial);
+        return new Coterie(dispatcher, headers, timeout, resends.forbidden(), failsOnPartial, onceRecords);
     }
 
     Coterie reportingResendsTo(Runnable listener) {
         return new Coterie(
-                dispatcher, headers, timeout, resends.reportedTo(listener), failsOnPartial);
+                dispatcher, headers, timeout, resends.reportedTo(listener), failsOnPartial, onceRecords);
     }
 
     Coterie withoutHeaders(List<String> names) {
         Map<String, String> remaining = copyOfHeaders();
         names.forEach(remaining::remove);
-        return new Coterie(dispatcher, remaining, timeout, resends, failsOnPartial);
+        return new Coterie(dispatcher, remaining, timeout, resends, failsOnPartial, onceRecords);
     }
 
     private Map<String, String> copyOfHeaders() {
@@ -328,7 +335,7 @@ public final class Coterie implements AutoCloseable {
      * attempt}.
      */
     public Coterie withTimeout(Duration time) {
-        return new Coterie(dispatcher, headers, requireTimeout(time), resends, failsOnPartial);
+        return new Coterie(dispatcher, headers, requireTimeout(time), resends, failsOnPartial, onceRecords);
     }
 
     private static Duration requireTimeout(Duration time) {
@@ -336,6 +343,39 @@ public final class Coterie implements AutoCloseable {
             throw new IllegalArgumentException("the timeout is " + time + ", but must be positive");
         }
         return time;
+    }
+
+    /**
+     * Returns a view of this client that records the results of calls with {@code once} in another
+     * bucket than {@code coterie-once}.
+     */
+    public Coterie withOnceBucket(String bucket) {
+        return withOnceRecords(new OnceRecords(bucket, onceRecords.ttl()));
+    }
+
+    /**
+     * Returns a view of this client that keeps the results of calls with {@code once} for another
+     * time than one day, from one hour to 36,500 days.
+     */
+    public Coterie withOnceTtl(Duration ttl) {
+        return withOnceRecords(new OnceRecords(onceRecords.bucket(), ttl));
+    }
+
+    private Coterie withOnceRecords(OnceRecords records) {
+        return new Coterie(dispatcher, headers, timeout, resends, failsOnPartial, records);
+    }
+
+    <T> StrongKey<T> onceRecord(String key, Codec<T> codec) {
+        return strongBucket(onceRecords.bucket(), codec).expiring(onceRecords.ttl()).key(key);
+    }
+
+    void rejectRequestId() {
+        if (headers.containsKey(Request.ID_HEADER)) {
+            throw new IllegalArgumentException(
+                    Request.ID_HEADER
+                            + " identifies one write, so give a strong update or transact the"
+                            + " argument once instead");
+        }
     }
 
     /** Returns the caller's own request id, or else a new one. */
@@ -363,7 +403,7 @@ public final class Coterie implements AutoCloseable {
      */
     public Coterie at(String... addresses) {
         return new Coterie(
-                dispatcher.withAddresses(addresses), headers, timeout, resends, failsOnPartial);
+                dispatcher.withAddresses(addresses), headers, timeout, resends, failsOnPartial, onceRecords);
     }
 
     /**
@@ -422,27 +462,75 @@ public final class Coterie implements AutoCloseable {
     }
 
     /**
-     * Reads up to 128 strong keys at one moment, runs the function, and commits its writes if none
-     * of the keys has changed. Otherwise it pauses and starts again, for about half a minute, so
-     * the function must have no side effects. If it throws, nothing is written.
+     * Runs the function, and commits its writes if none of the strong keys that it has used, up to
+     * 128, has changed. Otherwise it pauses and starts again, for about half a minute, so the
+     * function must have no side effects. If it throws, nothing is written. Its result or exception
+     * reaches the caller only if all that it has read was current at one moment.
      *
      * <pre>{@code
-     * coterie.transact(List.of(ada, bob), tx -> {
-     *     tx.put(ada, tx.get(ada).orElse(0) - 30);
-     *     tx.put(bob, tx.get(bob).orElse(0) + 30);
+     * long number = coterie.transact(tx -> {
+     *     long next = tx.get(heads.key(user)).orElse(0L) + 1;
+     *     tx.put(heads.key(user), next);
+     *     return next;
      * }).join();
      * }</pre>
      */
-    public CompletableFuture<Void> transact(
-            List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
-        return Cancellation.write(transact(keys, body, Runnable::run));
+    public <R extends @Nullable Object> CompletableFuture<R> transact(Function<TransactionScope, R> body) {
+        return transactAndGet(List.of(), body);
     }
 
-    CompletableFuture<Void> transact(
-            List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body, Executor executor) {
-        List<? extends StrongKey<?>> distinct = keys.stream().distinct().toList();
-        return RetryPauses.retryConflicts(() ->
-                TransactionScope.attempt(withoutConsistencyHeaders(), distinct, body, executor));
+    /** Like {@link #transactAndGet}, without a result. */
+    public CompletableFuture<Void> transact(
+            List<? extends StrongKey<?>> keys, Consumer<TransactionScope> body) {
+        return transactAndGet(keys, withoutResult(body));
+    }
+
+    /** Like {@link #transact(Function)}, but reads these keys beforehand, in one snapshot. */
+    public <R extends @Nullable Object> CompletableFuture<R> transactAndGet(
+            List<? extends StrongKey<?>> keys, Function<TransactionScope, R> body) {
+        return Cancellation.write(transact(keys, body, Threads::runCallback));
+    }
+
+    /**
+     * Like {@link #transact(Function)}, but a call that repeats the id changes nothing, and returns
+     * the first call's result. That holds for {@linkplain #withOnceTtl a day}, through any client.
+     * The result is recorded as JSON. It must be null, or equal its decoded copy.
+     *
+     * @param once any id of the request
+     */
+    public <R extends @Nullable Object> CompletableFuture<R> transact(
+            String once, Class<R> resultType, Function<TransactionScope, R> body) {
+        return transact(List.of(), once, Codec.json(resultType), body);
+    }
+
+    /** Like {@link #transact(String, Class, Function)}, with keys to read beforehand, and a codec. */
+    public <R extends @Nullable Object> CompletableFuture<R> transact(
+            List<? extends StrongKey<?>> keys, String once, Codec<R> resultCodec, Function<TransactionScope, R> body) {
+        return Cancellation.write(transact(keys, once, resultCodec, body, Threads::runCallback));
+    }
+
+    <R extends @Nullable Object> CompletableFuture<R> transact(
+            List<? extends StrongKey<?>> keys, Function<TransactionScope, R> body, Executor executor) {
+        return resultOf(TransactionScope.run(
+                withoutConsistencyHeaders(), keys, false, executor, tx -> Optional.ofNullable(body.apply(tx))));
+    }
+
+    <R extends @Nullable Object> CompletableFuture<R> transact(
+            List<? extends StrongKey<?>> keys, String once, Codec<R> codec, Function<TransactionScope, R> body, Executor executor) {
+        return resultOf(TransactionScope.runOnce(
+                withoutConsistencyHeaders(), keys, once, codec, executor, tx -> Optional.ofNullable(body.apply(tx))));
+    }
+
+    @SuppressWarnings("NullAway") // the result is null only if the function has returned null
+    private static <R> CompletableFuture<R> resultOf(CompletableFuture<TransactionScope.Outcome<R>> call) {
+        return Cancellation.map(call, outcome -> outcome.result().orElse(null));
+    }
+
+    static Function<TransactionScope, @Nullable Void> withoutResult(Consumer<TransactionScope> body) {
+        return tx -> {
+            body.accept(tx);
+            return null;
+        };
     }
 
     /** Begins a transaction that is not retried after a conflict. See also {@link #transact}. */

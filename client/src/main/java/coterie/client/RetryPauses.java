@@ -1,5 +1,8 @@
 package coterie.client;
 
+import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.CompletionException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -13,6 +16,9 @@ final class RetryPauses {
 
     /** A request fails rather than wait longer for a {@code Retry-After}. */
     static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(1);
+
+    /** For how long after its first failure a call with a record starts again. */
+    private static final Duration RESTART_TIME = Duration.ofSeconds(30);
 
     private RetryPauses() {}
 
@@ -41,6 +47,53 @@ final class RetryPauses {
                     return Cancellation.compose(
                             Threads.pause(Duration.ofMillis(millis)),
                             ignored -> retryConflicts(attempt, conflicts + 1));
+                });
+    }
+
+    /**
+     * Starts an idempotent call again after an unknown outcome or a transient failure. The failure
+     * of the inner future is the application's, and final.
+     */
+    static <T> CompletableFuture<T> restartAfterOutages(Supplier<CompletableFuture<CompletableFuture<T>>> call) {
+        AtomicReference<@Nullable CoterieException> unknown = new AtomicReference<>();
+        return Cancellation.recover(
+                Cancellation.compose(restart(call, unknown, null), outcome -> outcome),
+                failure -> {
+                    CoterieException earlier = unknown.get();
+                    if (earlier == null) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    // The function's own exception would claim that nothing was written.
+                    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+                    throw cause instanceof CoterieException last
+                            ? last.asUnknown()
+                            : new CoterieException(earlier.status(), earlier.code(), earlier.detail(), true, cause);
+                });
+    }
+
+    private static <T> CompletableFuture<T> restart(
+            Supplier<CompletableFuture<T>> call,
+            AtomicReference<@Nullable CoterieException> unknown,
+            @Nullable Long firstFailureNanos) {
+        return Cancellation.recover(
+                call.get(),
+                failure -> {
+                    long nowNanos = System.nanoTime();
+                    long sinceNanos = firstFailureNanos == null ? nowNanos : firstFailureNanos;
+                    if (!(failure.getCause() instanceof CoterieException problem)
+                            || !(problem.mayHaveApplied() || problem.isTransient())
+                            || nowNanos - sinceNanos >= RESTART_TIME.toNanos()) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    if (problem.mayHaveApplied()) {
+                        unknown.set(problem);
+                    }
+                    long millis = Math.max(
+                            min(problem.retryAfter(), MAX_RETRY_AFTER).toMillis(),
+                            ThreadLocalRandom.current().nextLong(500, 1_000));
+                    return Cancellation.compose(
+                            Threads.pause(Duration.ofMillis(millis)),
+                            ignored -> restart(call, unknown, sinceNanos));
                 });
     }
 

@@ -36,8 +36,7 @@ public final class StrongBucket<T> {
     }
 
     /**
-     * Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days. A
-     * write never inherits the expiry of the value that it replaces.
+     * Returns a view of this bucket whose writes expire after this time, from 1 s to 36,500 days.
      */
     public StrongBucket<T> expiring(Duration ttl) {
         return withExpiry(WriteExpiry.after(ttl));
@@ -53,7 +52,7 @@ public final class StrongBucket<T> {
         return withExpiry(WriteExpiry.NONE);
     }
 
-    private StrongBucket<T> withExpiry(WriteExpiry newExpiry) {
+    StrongBucket<T> withExpiry(WriteExpiry newExpiry) {
         return new StrongBucket<>(client, name, codec, newExpiry);
     }
 
@@ -97,6 +96,12 @@ public final class StrongBucket<T> {
         return codec.read(key, bytes, versionOf(response));
     }
 
+    static Versioned<byte[]> stored(String key, Response read) {
+        return read.isAbsent()
+                ? new Versioned<>(key, Optional.empty(), null)
+                : new Versioned<>(key, Optional.of(read.successful().body()), versionOf(read));
+    }
+
     /**
      * Reads the keys atomically. The results are in the order of the keys. One that cannot be
      * decoded throws when it is accessed.
@@ -119,26 +124,25 @@ public final class StrongBucket<T> {
                 });
     }
 
-    static CompletableFuture<List<Versioned<byte[]>>> snapshot(
+    private static CompletableFuture<List<Versioned<byte[]>>> snapshot(
             Coterie client, List<? extends StrongKey<?>> keys) {
+        return Cancellation.map(sendSnapshot(client, keys), response -> entriesOf(keys, response));
+    }
+
+    static CompletableFuture<Response> sendSnapshot(Coterie client, List<? extends StrongKey<?>> keys) {
         ObjectNode document = DocumentCodec.JSON.createObjectNode();
         keys.forEach(key -> document.withArray("keys").add(key.newJsonEntry()));
-        return Cancellation.map(
-                client.send(
-                        Request.of("POST", "/v1/snapshot")
-                                .withBody("application/json", document.toString().getBytes(UTF_8))),
-                response -> {
-                    List<Versioned<byte[]>> entries = new ArrayList<>();
-                    for (Versioned<byte[]> entry :
-                            DocumentCodec.readEntries(response.successful().body())) {
-                        entries.add(
-                                new Versioned<>(
-                                        keys.get(entries.size()).key(),
-                                        entry.value(),
-                                        entry.version()));
-                    }
-                    return entries;
-                });
+        return client.send(
+                Request.of("POST", "/v1/snapshot")
+                        .withBody("application/json", document.toString().getBytes(UTF_8)));
+    }
+
+    static List<Versioned<byte[]>> entriesOf(List<? extends StrongKey<?>> keys, Response snapshot) {
+        List<Versioned<byte[]>> entries = new ArrayList<>();
+        for (Versioned<byte[]> entry : DocumentCodec.readEntries(snapshot.successful().body())) {
+            entries.add(new Versioned<>(keys.get(entries.size()).key(), entry.value(), entry.version()));
+        }
+        return entries;
     }
 
     /** Names a key of this bucket for {@link Coterie#transact}. */
@@ -172,8 +176,7 @@ public final class StrongBucket<T> {
 
     /**
      * Changes the value atomically. After a conflicting write, it backs off and runs the function
-     * again, for up to about half a minute. The old value's expiry is not kept: see {@link
-     * #expiresAt} and {@link #expiringAt}.
+     * again, for up to about half a minute. The value keeps its expiry, unless this view sets one.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
         return Cancellation.write(update(key, change, Runnable::run));
@@ -181,15 +184,63 @@ public final class StrongBucket<T> {
 
     CompletableFuture<Versioned<T>> update(
             String key, Function<Optional<T>, T> change, Executor executor) {
+        rejectRequestId();
         StrongBucket<T> exact = new StrongBucket<>(client, name, codec.forUpdate(), expiry);
         return RetryPauses.retryConflicts(() ->
                 Cancellation.readThenWrite(
-                        exact.get(key),
+                        client.send(request("GET", key)),
                         executor,
-                        current -> {
+                        read -> {
+                            Versioned<T> current = exact.decode(key, read);
                             T value = change.apply(current.value());
-                            return () -> put(current, value);
+                            return () -> keepingExpiryOf(read).put(current, value);
                         }));
+    }
+
+    private StrongBucket<T> keepingExpiryOf(Response read) {
+        return expiry.equals(WriteExpiry.BUCKET_DEFAULT)
+                ? withExpiry(WriteExpiry.keeping(!read.isAbsent(), WriteExpiry.reportedExpiry(read)))
+                : this;
+    }
+
+    /**
+     * Like {@link #update(String, Function)}, but a call that repeats the key and the id changes
+     * nothing, and returns the first call's result. That holds for {@linkplain Coterie#withOnceTtl
+     * a day}, through any client.
+     *
+     * @param once any id of the request
+     */
+    public CompletableFuture<Versioned<T>> update(String key, String once, Function<Optional<T>, T> change) {
+        return Cancellation.write(update(key, once, change, Runnable::run));
+    }
+
+    CompletableFuture<Versioned<T>> update(
+            String key, String once, Function<Optional<T>, T> change, Executor executor) {
+        StrongKey<T> target = key(key);
+        StrongKey<T> record = client.onceRecord(OnceRecords.keyOfUpdate(name, key, once), codec);
+        Function<TransactionScope, Optional<Versioned<T>>> body = tx -> {
+            Versioned<byte[]> first = tx.stored(record);
+            if (first.value().isPresent()) {
+                return Optional.of(codec.forUpdate().read(key, first.value().get(), first.version()));
+            }
+            T value = change.apply(tx.get(target));
+            byte[] bytes = codec.encode(value);
+            tx.putEncoded(target, bytes);
+            tx.putEncoded(record, bytes);
+            return Optional.of(new Versioned<>(key, Optional.of(value), null));
+        };
+        return Cancellation.map(
+                TransactionScope.run(client, List.of(record, target), true, executor, body),
+                outcome -> {
+                    Versioned<T> result = outcome.result().orElseThrow();
+                    return outcome.version() == null
+                            ? result
+                            : new Versioned<>(key, result.value(), outcome.version());
+                });
+    }
+
+    void rejectRequestId() {
+        client.rejectRequestId();
     }
 
     /**
@@ -310,7 +361,7 @@ public final class StrongBucket<T> {
         return tag == null ? null : tag.substring(tag.startsWith("W/") ? 2 : 0).replace("\"", "");
     }
 
-    private Request request(String method, String key) {
+    Request request(String method, String key) {
         return Request.of(method, path + "/" + KeyText.escapeForPath(key));
     }
 

@@ -1,106 +1,299 @@
 package coterie.client;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of one attempt of {@link Coterie#transact}. Reads come from one snapshot and see the
- * attempt's own writes. Writes take effect together when the function returns.
+ * The keys of one attempt of {@link Coterie#transact}. Reads see the attempt's own writes. Writes
+ * take effect together when the function returns, if no key has changed since it was read. It is
+ * thread-safe.
  */
 public final class TransactionScope {
 
-    private final Map<StrongKey<?>, Versioned<byte[]>> readSet = new LinkedHashMap<>();
-    private final Map<StrongKey<?>, Optional<byte[]>> writeSet = new HashMap<>();
+    private static final int MAX_KEYS = 128;
+
+    private record Read(Versioned<byte[]> stored, Optional<Instant> expiresAt) {}
 
     /**
-     * The bucket view through which each key was written. It is tracked separately, because equal
-     * keys can come from views with different expiry settings.
+     * @param bucket the view through which it was written, which has the content type
+     * @param value empty for a delete
      */
-    private final Map<StrongKey<?>, StrongBucket<?>> bucketsByKey = new HashMap<>();
+    private record Write(StrongBucket<?> bucket, Optional<byte[]> value) {}
 
+    /**
+     * @param version null if nothing was written
+     */
+    record Outcome<R>(Optional<R> result, @Nullable String version) {}
+
+    private final Coterie client;
+    private final Set<StrongKey<?>> used = new HashSet<>();
+    private final Map<StrongKey<?>, Read> readSet = new LinkedHashMap<>();
+    private final Map<StrongKey<?>, Write> writeSet = new LinkedHashMap<>();
+
+    /** The keys that do not keep the expiry that was read. */
+    private final Map<StrongKey<?>, WriteExpiry> expiries = new HashMap<>();
+
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private int requests;
     private boolean isOpen = true;
 
-    private TransactionScope(List<? extends StrongKey<?>> keys, List<Versioned<byte[]>> snapshot) {
-        for (int i = 0; i < keys.size(); i++) {
-            readSet.put(keys.get(i), snapshot.get(i));
-        }
+    /** Fails the attempt, even if the function catches it. */
+    private @Nullable RuntimeException failure;
+
+    private TransactionScope(Coterie client) {
+        this.client = client;
     }
 
-    static CompletableFuture<Void> attempt(
+    /**
+     * Runs attempts until one counts.
+     *
+     * @param hasRecord whether the body uses a record, which makes it safe to start again after an
+     *     unknown outcome
+     */
+    static <R> CompletableFuture<Outcome<R>> run(
             Coterie client,
-            List<? extends StrongKey<?>> keys,
-            Consumer<TransactionScope> body,
-            Executor executor) {
-        // A snapshot does not accept a fencing token. The commit carries the token, and fails if a
-        // key has changed.
-        return Cancellation.readThenWrite(
-                StrongBucket.snapshot(
-                        client.withoutHeaders(List.of(Lock.FENCING_TOKEN_HEADER)), keys),
-                executor,
-                snapshot -> {
-                    TransactionScope scope = new TransactionScope(keys, snapshot);
-                    body.accept(scope);
-                    return () -> scope.commit(client);
+            List<? extends StrongKey<?>> declared,
+            boolean hasRecord,
+            Executor executor,
+            Function<TransactionScope, Optional<R>> body) {
+        client.rejectRequestId();
+        List<StrongKey<?>> keys = List.copyOf(declared.stream().distinct().toList());
+        Supplier<CompletableFuture<CompletableFuture<Outcome<R>>>> attempts =
+                () -> RetryPauses.retryConflicts(() -> new TransactionScope(client).attempt(keys, executor, body));
+        return hasRecord
+                ? RetryPauses.restartAfterOutages(attempts)
+                : Cancellation.compose(attempts.get(), outcome -> outcome);
+    }
+
+    /** Like {@link #run}, but returns the recorded result if the id has one. */
+    static <R> CompletableFuture<Outcome<R>> runOnce(
+            Coterie client,
+            List<? extends StrongKey<?>> declared,
+            String once,
+            Codec<R> codec,
+            Executor executor,
+            Function<TransactionScope, Optional<R>> body) {
+        StrongKey<R> record = client.onceRecord(OnceRecords.keyOfTransaction(once), codec);
+        List<StrongKey<?>> keys = new ArrayList<>(List.of(record));
+        keys.addAll(declared);
+        return run(client, keys, true, executor, tx -> {
+            Optional<byte[]> recorded = tx.stored(record).value();
+            if (recorded.isPresent()) {
+                return Optional.ofNullable(OnceRecords.decodeResult(codec, recorded.get()));
+            }
+            Optional<R> result = body.apply(tx);
+            tx.putEncoded(record, OnceRecords.encodeResult(codec, result.orElse(null)));
+            return result;
+        });
+    }
+
+    /** The inner future has the function's exception, which must not count as a conflict. */
+    private <R> CompletableFuture<CompletableFuture<Outcome<R>>> attempt(
+            List<StrongKey<?>> declared,
+            Executor executor,
+            Function<TransactionScope, Optional<R>> body) {
+        declared.forEach(this::use);
+        CompletableFuture<CompletableFuture<Outcome<R>>> attempt =
+                Cancellation.readThenWrite(read(declared), executor, reads -> {
+                    remember(reads);
+                    try {
+                        Optional<R> result = body.apply(this);
+                        close();
+                        return () -> Cancellation.map(finish(true), version ->
+                                CompletableFuture.completedFuture(new Outcome<>(result, version.orElse(null))));
+                    } catch (Throwable thrown) {
+                        close();
+                        return () -> Cancellation.map(finish(false), version -> CompletableFuture.failedFuture(thrown));
+                    }
                 });
+        var unused = attempt.whenComplete((outcome, thrown) -> ended.complete(null));
+        return attempt;
     }
 
-    /** Returns the key's value, or empty if it has none. */
+    /**
+     * Returns the key's value, or empty if it has none. The first call for a key that was neither
+     * declared nor written waits for a read.
+     */
     public <T> Optional<T> get(StrongKey<T> key) {
-        Versioned<byte[]> read = requireSnapshotEntry(key);
-        Codec<T> codec = key.bucket().codec().forUpdate();
-        return writeSet.getOrDefault(key, read.value())
-                .map(bytes ->
-                        codec.decode(
-                                key.key(), bytes, rounding -> RoundedReads.add(read, rounding)));
+        if (!use(key)) {
+            awaitRead(key);
+        }
+        return decode(key);
     }
 
-    /** Sets the key's value. */
+    /** Sets the key's value. It keeps its expiry, unless the key's bucket view sets one. */
     public <T> void put(StrongKey<T> key, T value) {
-        RoundedReads.requireExact(requireSnapshotEntry(key));
-        writeSet.put(key, Optional.of(key.bucket().codec().encode(value)));
-        bucketsByKey.put(key, key.bucket());
+        putEncoded(key, key.bucket().codec().encode(value));
+    }
+
+    synchronized void putEncoded(StrongKey<?> key, byte[] value) {
+        use(key);
+        Optional.ofNullable(readSet.get(key)).map(Read::stored).ifPresent(RoundedReads::requireExact);
+        writeSet.put(key, new Write(key.bucket(), Optional.of(value)));
+        if (!key.bucket().expiry().equals(WriteExpiry.BUCKET_DEFAULT)) {
+            expiries.put(key, key.bucket().expiry());
+        }
     }
 
     /** Deletes the key. */
-    public void delete(StrongKey<?> key) {
-        var unused = requireSnapshotEntry(key);
-        writeSet.put(key, Optional.empty());
+    public synchronized void delete(StrongKey<?> key) {
+        use(key);
+        writeSet.put(key, new Write(key.bucket(), Optional.empty()));
+        expiries.put(key, WriteExpiry.BUCKET_DEFAULT);
     }
 
-    private Versioned<byte[]> requireSnapshotEntry(StrongKey<?> key) {
+    /** What was read for a key. */
+    synchronized Versioned<byte[]> stored(StrongKey<?> key) {
+        return Objects.requireNonNull(readSet.get(key)).stored();
+    }
+
+    /** Counts a key towards the limit, and returns whether its value is known. */
+    private synchronized boolean use(StrongKey<?> key) {
+        requireOpen();
+        key.bucket().rejectRequestId();
+        if (used.size() == MAX_KEYS && !used.contains(key)) {
+            throw fail(new IllegalArgumentException(
+                    "a transaction is limited to " + MAX_KEYS + " keys, including the record of once"));
+        }
+        used.add(key);
+        return readSet.containsKey(key) || writeSet.containsKey(key);
+    }
+
+    private synchronized <T> Optional<T> decode(StrongKey<T> key) {
+        Codec<T> codec = key.bucket().codec().forUpdate();
+        Write write = writeSet.get(key);
+        Optional<Versioned<byte[]>> read = Optional.ofNullable(readSet.get(key)).map(Read::stored);
+        return (write == null ? stored(key).value() : write.value())
+                .map(bytes -> codec.decode(key.key(), bytes,
+                        rounding -> read.ifPresent(stored -> RoundedReads.add(stored, rounding))));
+    }
+
+    private void awaitRead(StrongKey<?> key) {
+        try {
+            if (ended.isDone()) {
+                throw new CancellationException("the transaction was cancelled");
+            }
+            CompletableFuture<Map<StrongKey<?>, Read>> read = read(List.of(key));
+            Cancellation.propagate(ended, read);
+            remember(BlockingCoterie.await(read));
+        } catch (CoterieException e) {
+            throw fail(e.asNotApplied());
+        } catch (RuntimeException e) {
+            throw fail(e);
+        }
+    }
+
+    /** Of concurrent reads of a key, the first one counts. */
+    private synchronized void remember(Map<StrongKey<?>, Read> reads) {
+        requireOpen();
+        requests += reads.isEmpty() ? 0 : 1;
+        reads.forEach(readSet::putIfAbsent);
+    }
+
+    private synchronized RuntimeException fail(RuntimeException cause) {
+        if (isOpen && failure == null) {
+            failure = cause;
+        }
+        return cause;
+    }
+
+    private synchronized void requireOpen() {
         if (!isOpen) {
             throw new IllegalStateException("the transaction's function has already returned");
         }
-        Versioned<byte[]> snapshotEntry = readSet.get(key);
-        if (snapshotEntry == null) {
-            throw new IllegalArgumentException(
-                    key + " is not among the transaction's keys " + readSet.keySet());
-        }
-        return snapshotEntry;
     }
 
-    private CompletableFuture<Void> commit(Coterie client) {
+    private synchronized void close() {
         isOpen = false;
-        if (writeSet.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
+    }
+
+    /** Reads a single key without a snapshot, which takes two rounds and may hold the key. */
+    private CompletableFuture<Map<StrongKey<?>, Read>> read(List<StrongKey<?>> keys) {
+        // A snapshot does not accept a fencing token. The commit carries the token, and fails if a
+        // key has changed.
+        Coterie reader = client.withoutHeaders(List.of(Lock.FENCING_TOKEN_HEADER));
+        if (keys.isEmpty()) {
+            return CompletableFuture.completedFuture(Map.of());
         }
+        if (keys.size() > 1) {
+            return Cancellation.map(StrongBucket.sendSnapshot(reader, keys), response -> readsOf(keys, response));
+        }
+        StrongKey<?> key = keys.get(0);
+        return Cancellation.map(
+                reader.send(key.bucket().request("GET", key.key())),
+                response -> Map.of(key, new Read(StrongBucket.stored(key.key(), response), WriteExpiry.reportedExpiry(response))));
+    }
+
+    private static Map<StrongKey<?>, Read> readsOf(List<StrongKey<?>> keys, Response snapshot) {
+        List<Versioned<byte[]>> entries = StrongBucket.entriesOf(keys, snapshot);
+        JsonNode fields = snapshot.document().path("keys");
+        Map<StrongKey<?>, Read> reads = new LinkedHashMap<>();
+        for (int i = 0; i < keys.size(); i++) {
+            Optional<String> time = Optional.ofNullable(fields.path(i).path("expiresAt").textValue());
+            reads.put(keys.get(i), new Read(entries.get(i), time.map(Instant::parse)));
+        }
+        return reads;
+    }
+
+    /**
+     * Returns the version of the commit, if there is one. Fails with {@code precondition-failed} if
+     * the function has seen values that are no longer current.
+     */
+    private synchronized CompletableFuture<Optional<String>> finish(boolean hasReturned) {
+        RuntimeException cause = failure;
+        if (hasReturned && cause == null && !writeSet.isEmpty()) {
+            List<StrongKey<?>> unread = new ArrayList<>(writeSet.keySet());
+            unread.removeIf(readSet::containsKey);
+            return Cancellation.map(Cancellation.compose(read(unread), this::commit), Optional::of);
+        }
+        return Cancellation.map(
+                read(requests > 1 ? List.copyOf(readSet.keySet()) : List.of()),
+                current -> {
+                    current.forEach(this::requireUnchanged);
+                    if (cause != null) {
+                        throw cause;
+                    }
+                    return Optional.empty();
+                });
+    }
+
+    private void requireUnchanged(StrongKey<?> key, Read current) {
+        if (!Objects.equals(current.stored().version(), stored(key).version())) {
+            throw new CoterieException(
+                    412, "precondition-failed", "the transaction's keys keep changing", false, null);
+        }
+    }
+
+    private synchronized CompletableFuture<String> commit(Map<StrongKey<?>, Read> lastReads) {
+        readSet.putAll(lastReads);
         Transaction transaction = client.transaction();
-        readSet.forEach((key, snapshotEntry) -> {
-            if (writeSet.containsKey(key)) {
-                transaction.write(
-                        bucketsByKey.getOrDefault(key, key.bucket()),
-                        snapshotEntry,
-                        writeSet.get(key).orElse(null));
+        readSet.forEach((key, read) -> {
+            Write write = writeSet.get(key);
+            if (write == null) {
+                transaction.addEntry(key.bucket(), read.stored());
             } else {
-                transaction.addEntry(key.bucket(), snapshotEntry);
+                WriteExpiry kept = WriteExpiry.keeping(read.stored().version() != null, read.expiresAt());
+                transaction.write(
+                        write.bucket().withExpiry(expiries.getOrDefault(key, kept)),
+                        read.stored(),
+                        write.value().orElse(null));
             }
         });
-        return Cancellation.accept(transaction.commit(), version -> {});
+        return transaction.commit();
     }
 }

@@ -18,7 +18,7 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant expiresAt) {
     static final WriteExpiry NONE = new WriteExpiry("none", null);
 
     private static final String HEADER = "Coterie-Expires";
-    private static final Duration MAX_TTL = Duration.ofDays(36_500);
+    static final Duration MAX_TTL = Duration.ofDays(36_500);
 
     static WriteExpiry after(Duration ttl) {
         if (ttl.compareTo(Duration.ofSeconds(1)) < 0 || ttl.compareTo(MAX_TTL) > 0) {
@@ -26,6 +26,11 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant expiresAt) {
                     "the time to live is " + ttl + ", but must be from 1 s to 36,500 days");
         }
         return new WriteExpiry(ttl.toMillis() + "ms", null);
+    }
+
+    /** Keeps the expiry of a value that was read, or its lack of one. A new key gets the default. */
+    static WriteExpiry keeping(boolean exists, Optional<Instant> expiresAt) {
+        return expiresAt.map(time -> new WriteExpiry(null, time)).orElse(exists ? NONE : BUCKET_DEFAULT);
     }
 
     Request addTo(Request request) {

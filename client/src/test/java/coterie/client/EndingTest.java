@@ -113,8 +113,11 @@ class EndingTest {
         assertEndsDuring(
                 hasRead ? "POST" : "HEAD", () -> maps.update("k", map -> map.clear("a").once()));
         assertEndsDuring(
-                hasRead ? "PUT" : "POST",
+                hasRead ? "PUT" : "GET /v1",
                 () -> client.transact(List.of(key), tx -> tx.put(key, "v")));
+        assertEndsDuring(
+                hasRead ? "PUT" : "GET /v1",
+                () -> client.transact(List.of(), tx -> tx.put(key, tx.get(key).orElse("v"))));
     }
 
     /** Ways to stop waiting. The timeouts of CompletableFuture call these methods. */

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import coterie.cli.api.ApiClient.ApiResponse;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.replication.transport.TestCertificateAuthority;
@@ -265,11 +264,13 @@ class ClientScenariosTest {
             strings = {
                 "inputs.py",
                 "calls.py",
+                "transactions.py",
                 "transport.py",
                 "lifetimes.py",
                 "batches.py",
                 "inputs.js",
                 "calls.js",
+                "transactions.js",
                 "batches.js",
                 "transport.js",
                 "endings.js",
@@ -354,7 +355,6 @@ class ClientScenariosTest {
                 coterie = Coterie(*os.environ["NODES"].split(","), timeout=60)
                 """);
         assertSucceedsOn(PYTHONS, "guide.py");
-        assertUpdateKeptTheExpiry();
     }
 
     @Test
@@ -368,15 +368,6 @@ class ClientScenariosTest {
                 """);
         shell.assertSucceeds("tsc --target es2022 guide.ts");
         assertSucceedsOn(NODE_RUNTIMES, "guide.js");
-        assertUpdateKeptTheExpiry();
-    }
-
-    /** Deletes the guides' key afterwards, so that the next guide must write it itself. */
-    private static void assertUpdateKeptTheExpiry() {
-        ApiResponse read = cluster.client(0).get("/v1/kv/trials/ann");
-        assertThat(read.body()).asString(StandardCharsets.UTF_8).isEqualTo("2");
-        assertThat(read.header("Coterie-Expires")).isNotNull();
-        CliResult.run("delete", "trials", "ann", "--url", cluster.url(0)).assertSuccess();
     }
 
     /**

@@ -1,0 +1,72 @@
+package coterie.client;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.net.URLDecoder;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Where, for how long and in which form the results of calls with a request id are recorded. */
+record OnceRecords(String bucket, Duration ttl) {
+
+    static final OnceRecords DEFAULT = new OnceRecords("coterie-once", Duration.ofDays(1));
+
+    private static final byte[] NULL = "null".getBytes(UTF_8);
+
+    OnceRecords {
+        Objects.requireNonNull(bucket, "the bucket name is null");
+        if (ttl.compareTo(Duration.ofHours(1)) < 0 || ttl.compareTo(WriteExpiry.MAX_TTL) > 0) {
+            throw new IllegalArgumentException(
+                    "the time to live is " + ttl + ", but must be from one hour to 36,500 days");
+        }
+    }
+
+    static String keyOfTransaction(String once) {
+        return digest("transact\n", once);
+    }
+
+    static String keyOfUpdate(String bucket, String key, String once) {
+        String octets = URLDecoder.decode(KeyText.escapeForPath(key), ISO_8859_1);
+        return digest("update\n" + bucket + "\n" + octets.length() + "\n" + octets, once);
+    }
+
+    /**
+     * @param prefix has a character for each byte
+     */
+    private static String digest(String prefix, String once) {
+        if (Objects.requireNonNull(once, "once is null").isEmpty()) {
+            throw new IllegalArgumentException("once is empty, but must identify the request");
+        }
+        try {
+            MessageDigest sha = MessageDigest.getInstance("SHA-256");
+            sha.update(prefix.getBytes(ISO_8859_1));
+            return HexFormat.of().formatHex(sha.digest(Utf8.encode(once)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Encodes a transaction's result, or throws if a repeated call would return another. */
+    static <R> byte[] encodeResult(Codec<R> codec, @Nullable R result) {
+        byte[] bytes = result == null ? NULL : codec.encode(result);
+        if (!Objects.deepEquals(result, decodeResult(codec, bytes))) {
+            throw new IllegalArgumentException(
+                    "with once, the result must equal its decoded copy, but this one does not: "
+                            + result);
+        }
+        return bytes;
+    }
+
+    /** The TypeScript client records {@code undefined} as an empty value. */
+    static <R> @Nullable R decodeResult(Codec<R> codec, byte[] bytes) {
+        return bytes.length == 0 || Arrays.equals(bytes, NULL)
+                ? null
+                : codec.forUpdate().read("once", bytes, null).value().orElse(null);
+    }
+}

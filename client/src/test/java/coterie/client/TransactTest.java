@@ -1,0 +1,169 @@
+package coterie.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What {@code transact} and {@code update} make of each response. Every value has version 1. */
+class TransactTest {
+
+    private static final String ABSENT = "404 {'type':'urn:coterie:problem:not-found','key':'k'}";
+    private static final String CONFLICT = "412 {'type':'urn:coterie:problem:precondition-failed'}";
+    private static final String UNCHANGED = "200 {'keys':[{'version':'1'},{'version':'1'}]}";
+    private static final String CHANGED = "200 {'keys':[{'version':'2'},{'version':'1'}]}";
+
+    @AutoClose private final MockNode node = new MockNode();
+
+    @AutoClose
+    private final BlockingCoterie client =
+            Coterie.builder(node.url()).attempts(1).timeout(Duration.ofDays(1)).build().blocking();
+
+    private final BlockingStrongBucket<Integer> bank = client.strongBucket("b", Codec.json(Integer.class));
+
+    TransactTest() throws IOException {
+        node.headers.put("ETag", "\"1\"");
+    }
+
+    private String methods() {
+        return node.received.stream()
+                .map(MockNode.Received::line)
+                .filter(line -> line.contains("/v1/"))
+                .map(line -> line.substring(0, line.indexOf(' ')))
+                .collect(Collectors.joining(" "));
+    }
+
+    private int add(TransactionScope tx) {
+        int number = tx.get(bank.key("a")).orElse(0) + 1;
+        tx.put(bank.key("a"), number);
+        return number;
+    }
+
+    private int sum(TransactionScope tx) {
+        return tx.get(bank.key("a")).orElseThrow() + tx.get(bank.key("b")).orElseThrow();
+    }
+
+    private static CoterieException failureOf(ThrowingCallable call) {
+        return catchThrowableOfType(CoterieException.class, call);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void noOutcomeOfAnInconsistentViewReachesTheCaller(boolean isThrown) {
+        node.respondWith("200 0", "200 0", CHANGED, "200 4", "200 6", UNCHANGED);
+
+        int result = client.transact(tx -> isThrown ? 100 / sum(tx) : sum(tx));
+
+        assertThat(result).isEqualTo(10);
+        assertThat(methods()).isEqualTo("GET GET POST GET GET POST");
+    }
+
+    @Test
+    void anExceptionIsThrownOnlyAfterItsCheck() {
+        node.respondWith("200 0", "200 0", "403", "200 0", "200 0", UNCHANGED);
+
+        assertThat(failureOf(() -> client.transact(tx -> 1 / sum(tx))).status()).isEqualTo(403);
+        assertThatThrownBy(() -> client.transact(tx -> 1 / sum(tx))).isInstanceOf(ArithmeticException.class);
+    }
+
+    @Test
+    void declaredKeysTakeOneRequest() {
+        node.respondWith("200 {'keys':[{'version':'1','json':4},{'version':'1','json':6}]}");
+
+        assertThat(client.transactAndGet(List.of(bank.key("a"), bank.key("b")), this::sum)).isEqualTo(10);
+        assertThat(methods()).isEqualTo("POST");
+    }
+
+    @Test
+    void concurrentReadsOfAKeySeeOneVersion() throws InterruptedException {
+        node.respondWith("200 1", "200 2", "200 1");
+        node.holds = line -> true;
+        Function<TransactionScope, Boolean> body = tx -> {
+            var first = CompletableFuture.supplyAsync(() -> tx.get(bank.key("a")), Threads::runCallback);
+            Optional<Integer> second = tx.get(bank.key("a"));
+            return first.join().equals(second);
+        };
+        CompletableFuture<Boolean> isSame = client.async().transact(body);
+        node.awaitCount("/v1/strong", 2);
+        node.resumed.complete(null);
+
+        assertThat(isSame.join()).isTrue();
+    }
+
+    private Function<TransactionScope, Integer> fillingQuietly(int keys) {
+        return tx -> {
+            try {
+                tx.put(bank.key("b"), 1);
+                int number = add(tx);
+                for (int i = 2; i < keys; i++) {
+                    tx.put(bank.key("" + i), number);
+                }
+                return number;
+            } catch (RuntimeException swallowed) {
+                return 0;
+            }
+        };
+    }
+
+    @Test
+    void aSwallowedFailureOrLimitPreventsTheCommit() {
+        node.respondWith("503", "200 1");
+
+        assertThat(failureOf(() -> client.transact(fillingQuietly(2))).mayHaveApplied()).isFalse();
+        assertThatThrownBy(() -> client.transact(fillingQuietly(129))).hasMessageContaining("128 keys");
+        assertThat(methods()).isEqualTo("GET GET");
+    }
+
+    @Test
+    void onceHoldsThroughALostRaceAndUnknownOutcomes() {
+        node.respondWith(ABSENT, "200 1", CONFLICT, ABSENT, "200 10", "drop", "503", "200 11");
+
+        assertThat(client.transact("id", Integer.class, this::add)).isEqualTo(11);
+        assertThat(methods()).isEqualTo("GET GET PUT GET GET PUT GET GET");
+    }
+
+    @Test
+    void anUnknownOutcomeMarksEveryLaterFailure() {
+        node.respondWith(ABSENT, "504", ABSENT, ABSENT, "504", "403");
+
+        CoterieException thrown =
+                failureOf(() -> client.transact("id", Long.class, tx -> 1 / (1 - node.count("PUT"))));
+        assertThat(thrown).hasCauseInstanceOf(ArithmeticException.class).matches(CoterieException::mayHaveApplied);
+        CoterieException rejected = failureOf(() -> client.transact("id", Long.class, tx -> 1L));
+        assertThat(rejected.status()).isEqualTo(403);
+        assertThat(rejected.mayHaveApplied()).isTrue();
+    }
+
+    @Test
+    void wrongIdsAndResultsFailBeforeAnyWrite() {
+        node.respondWith(ABSENT);
+        BlockingCoterie view = client.async().with("coterie-request-id", "pay-1").blocking();
+        BlockingStrongBucket<String> texts = view.strongBucket("b", Codec.TEXT);
+
+        assertThat(List.<ThrowingCallable>of(
+                        () -> client.transact("id", Object.class, tx -> 1L),
+                        () -> client.transact("", Integer.class, this::add),
+                        () -> view.transact(this::add),
+                        () -> view.bucket("b", Codec.TEXT, String::concat).update("k", old -> ""),
+                        () -> texts.update("k", old -> ""),
+                        () -> client.transact(List.of(), tx -> tx.put(texts.key("k"), ""))))
+                .allSatisfy(call -> assertThatThrownBy(call)
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContaining("once"));
+        assertThatThrownBy(() -> bank.update("k", "\ud800", old -> 1)).hasMessageContaining("surrogate");
+        assertThatThrownBy(() -> client.async().withOnceTtl(Duration.ofMinutes(59))).hasMessageContaining("one hour");
+        assertThat(methods()).isEqualTo("GET");
+    }
+}

@@ -1,0 +1,32 @@
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.client.BlockingCoterie;
+import coterie.client.BlockingStrongBucket;
+import coterie.client.Codec;
+import coterie.client.Coterie;
+import java.util.Locale;
+
+class Devices {
+    final BlockingCoterie coterie = Coterie.of(System.getenv("COTERIE_URL").split(",")).blocking();
+    final BlockingStrongBucket<ObjectNode> shadows = bucket("shadows", ObjectNode.class);
+    final BlockingStrongBucket<Long> heads = bucket("heads", Long.class);
+    final BlockingStrongBucket<String> inbox = bucket("inbox@", String.class);
+
+    <T> BlockingStrongBucket<T> bucket(String name, Class<T> type) {
+        return coterie.strongBucket(name, Codec.json(type));
+    }
+
+    ObjectNode report(String device, String requestId, ObjectNode state) {
+        return shadows.update(device, requestId, old -> old.orElse(state.objectNode()).setAll(state))
+                .value()
+                .orElseThrow();
+    }
+
+    long send(String user, String requestId, String body) {
+        return coterie.transact(requestId, Long.class, tx -> {
+            long number = tx.get(heads.key(user)).orElse(0L) + 1;
+            tx.put(heads.key(user), number);
+            tx.put(inbox.key(String.format(Locale.ROOT, "%s/%010d", user, number)), body);
+            return number;
+        });
+    }
+}
