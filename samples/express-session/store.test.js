@@ -102,7 +102,7 @@ async function start(t, bucket, cookie = { maxAge: HOUR_MS }) {
 function pauseSaves(t, bucket) {
   const gate = new Gate();
   const update = bucket.update.bind(bucket);
-  /** @type {typeof update} */
+  /** @type {Bucket<Saved>["update"]} */
   const paused = (key, change, options) => update(key, (value) => gate.pass().then(() => change(value)), options);
   t.mock.method(bucket, "update", paused);
   const overwrite = bucket.overwrite.bind(bucket);

@@ -213,6 +213,12 @@ class Shared:
                 self.sent.clear()
                 self.fail_request(3, AccessError("forbidden", "", 403))
 
+        async def test_once_gives_up_after_its_time(self) -> None:
+            self.fail_request(2, lost())
+            with patch("coterie._attempts.RESTART_SECONDS", 0), self.assertRaises(UnavailableError) as caught:
+                await resolved(self.client.transact(str, once=self.name))
+            self.assertEqual((self.methods(), caught.exception.may_have_applied), ("GET PUT", True))
+
         async def test_an_expiry_or_its_lack_is_kept(self) -> None:
             other.update_properties(self.name, {"ttl": "1h"})
             plain = self.client.bucket(self.name, max)

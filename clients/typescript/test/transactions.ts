@@ -175,6 +175,16 @@ test("an unknown outcome marks every later failure", async () => {
   );
 });
 
+test("once gives up after its time", async (context) => {
+  const { name, client, sent } = setUp({ 2: status(504), 3: status(503) });
+  const now = performance.now.bind(performance);
+  context.mock.method(performance, "now", () => now() + (sent.length > 2 ? 30_000 : 0));
+  await assert.rejects(
+    client.transact(() => 1, { once: name }),
+    { status: 503, mayHaveApplied: true },
+  );
+});
+
 test("an expiry or its lack is kept", async () => {
   const { name, client, bank } = setUp();
   await other.updateProperties(name, { ttl: "1h" });

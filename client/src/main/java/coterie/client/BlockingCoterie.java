@@ -1,12 +1,12 @@
 package coterie.client;
 
-import java.util.function.Function;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,14 +95,20 @@ public final class BlockingCoterie implements AutoCloseable {
     }
 
     /** See {@link Coterie#transact(String, Class, Function)}. */
-    public <R extends @Nullable Object> R transact(String once, Class<R> resultType, Function<TransactionScope, R> body) {
+    public <R extends @Nullable Object> R transact(
+            String once, Class<R> resultType, Function<TransactionScope, R> body) {
         return transact(List.of(), once, Codec.json(resultType), body);
     }
 
     /** See {@link Coterie#transact(List, String, Codec, Function)}. */
     public <R extends @Nullable Object> R transact(
-            List<? extends StrongKey<?>> keys, String once, Codec<R> resultCodec, Function<TransactionScope, R> body) {
-        return await(CallingThread.<R>run(executor -> client.transact(keys, once, resultCodec, body, executor)));
+            List<? extends StrongKey<?>> keys,
+            String once,
+            Codec<R> resultCodec,
+            Function<TransactionScope, R> body) {
+        return await(
+                CallingThread.<R>run(
+                        executor -> client.transact(keys, once, resultCodec, body, executor)));
     }
 
     /** See {@link Coterie#properties}. */

@@ -37,7 +37,8 @@ public final class BlockingStrongBucket<T> {
     /** See {@link StrongBucket#update(String, String, Function)}. */
     public Versioned<T> update(String key, String once, Function<Optional<T>, T> change) {
         return await(
-                CallingThread.<Versioned<T>>run(executor -> bucket.update(key, once, change, executor)));
+                CallingThread.<Versioned<T>>run(
+                        executor -> bucket.update(key, once, change, executor)));
     }
 
     /** See {@link StrongBucket#put(Versioned, Object)}. */

@@ -157,7 +157,8 @@ public final class Bucket<T> {
     /**
      * Reads a key, applies the function, and replaces what was read. This is not atomic: a
      * concurrent write becomes a sibling, which the next read merges. The result is {@linkplain
-     * Versioned#isPartial partial} if the read was. The value keeps its expiry, unless this view sets one.
+     * Versioned#isPartial partial} if the read was. The value keeps its expiry, unless this view
+     * sets one.
      */
     public CompletableFuture<Versioned<T>> update(String key, Function<Optional<T>, T> change) {
         return Cancellation.write(update(key, change, Runnable::run));
@@ -166,7 +167,8 @@ public final class Bucket<T> {
     CompletableFuture<Versioned<T>> update(
             String key, Function<Optional<T>, T> change, Executor executor) {
         client.rejectRequestId();
-        Bucket<T> exact = new Bucket<>(
+        Bucket<T> exact =
+                new Bucket<>(
                         client.with(OVERLAP_HEADER, "true"),
                         name,
                         codec.forUpdate(),

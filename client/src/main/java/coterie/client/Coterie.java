@@ -1,7 +1,5 @@
 package coterie.client;
 
-import java.util.function.Function;
-import java.util.Optional;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Routing.OtherRegions;
 import java.io.IOException;
@@ -17,12 +15,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
@@ -288,12 +288,18 @@ public final class Coterie implements AutoCloseable {
     }
 
     Coterie withoutResends() {
-        return new Coterie(dispatcher, headers, timeout, resends.forbidden(), failsOnPartial, onceRecords);
+        return new Coterie(
+                dispatcher, headers, timeout, resends.forbidden(), failsOnPartial, onceRecords);
     }
 
     Coterie reportingResendsTo(Runnable listener) {
         return new Coterie(
-                dispatcher, headers, timeout, resends.reportedTo(listener), failsOnPartial, onceRecords);
+                dispatcher,
+                headers,
+                timeout,
+                resends.reportedTo(listener),
+                failsOnPartial,
+                onceRecords);
     }
 
     Coterie withoutHeaders(List<String> names) {
@@ -335,7 +341,8 @@ public final class Coterie implements AutoCloseable {
      * attempt}.
      */
     public Coterie withTimeout(Duration time) {
-        return new Coterie(dispatcher, headers, requireTimeout(time), resends, failsOnPartial, onceRecords);
+        return new Coterie(
+                dispatcher, headers, requireTimeout(time), resends, failsOnPartial, onceRecords);
     }
 
     private static Duration requireTimeout(Duration time) {
@@ -403,7 +410,12 @@ public final class Coterie implements AutoCloseable {
      */
     public Coterie at(String... addresses) {
         return new Coterie(
-                dispatcher.withAddresses(addresses), headers, timeout, resends, failsOnPartial, onceRecords);
+                dispatcher.withAddresses(addresses),
+                headers,
+                timeout,
+                resends,
+                failsOnPartial,
+                onceRecords);
     }
 
     /**
@@ -475,7 +487,8 @@ public final class Coterie implements AutoCloseable {
      * }).join();
      * }</pre>
      */
-    public <R extends @Nullable Object> CompletableFuture<R> transact(Function<TransactionScope, R> body) {
+    public <R extends @Nullable Object> CompletableFuture<R> transact(
+            Function<TransactionScope, R> body) {
         return transactAndGet(List.of(), body);
     }
 
@@ -503,30 +516,54 @@ public final class Coterie implements AutoCloseable {
         return transact(List.of(), once, Codec.json(resultType), body);
     }
 
-    /** Like {@link #transact(String, Class, Function)}, with keys to read beforehand, and a codec. */
+    /**
+     * Like {@link #transact(String, Class, Function)}, with keys to read beforehand, and a codec.
+     */
     public <R extends @Nullable Object> CompletableFuture<R> transact(
-            List<? extends StrongKey<?>> keys, String once, Codec<R> resultCodec, Function<TransactionScope, R> body) {
+            List<? extends StrongKey<?>> keys,
+            String once,
+            Codec<R> resultCodec,
+            Function<TransactionScope, R> body) {
         return Cancellation.write(transact(keys, once, resultCodec, body, Threads::runCallback));
     }
 
     <R extends @Nullable Object> CompletableFuture<R> transact(
-            List<? extends StrongKey<?>> keys, Function<TransactionScope, R> body, Executor executor) {
-        return resultOf(TransactionScope.run(
-                withoutConsistencyHeaders(), keys, false, executor, tx -> Optional.ofNullable(body.apply(tx))));
+            List<? extends StrongKey<?>> keys,
+            Function<TransactionScope, R> body,
+            Executor executor) {
+        return resultOf(
+                TransactionScope.run(
+                        withoutConsistencyHeaders(),
+                        keys,
+                        false,
+                        executor,
+                        tx -> Optional.ofNullable(body.apply(tx))));
     }
 
     <R extends @Nullable Object> CompletableFuture<R> transact(
-            List<? extends StrongKey<?>> keys, String once, Codec<R> codec, Function<TransactionScope, R> body, Executor executor) {
-        return resultOf(TransactionScope.runOnce(
-                withoutConsistencyHeaders(), keys, once, codec, executor, tx -> Optional.ofNullable(body.apply(tx))));
+            List<? extends StrongKey<?>> keys,
+            String once,
+            Codec<R> codec,
+            Function<TransactionScope, R> body,
+            Executor executor) {
+        return resultOf(
+                TransactionScope.runOnce(
+                        withoutConsistencyHeaders(),
+                        keys,
+                        once,
+                        codec,
+                        executor,
+                        tx -> Optional.ofNullable(body.apply(tx))));
     }
 
     @SuppressWarnings("NullAway") // the result is null only if the function has returned null
-    private static <R> CompletableFuture<R> resultOf(CompletableFuture<TransactionScope.Outcome<R>> call) {
+    private static <R> CompletableFuture<R> resultOf(
+            CompletableFuture<TransactionScope.Outcome<R>> call) {
         return Cancellation.map(call, outcome -> outcome.result().orElse(null));
     }
 
-    static Function<TransactionScope, @Nullable Void> withoutResult(Consumer<TransactionScope> body) {
+    static Function<TransactionScope, @Nullable Void> withoutResult(
+            Consumer<TransactionScope> body) {
         return tx -> {
             body.accept(tx);
             return null;

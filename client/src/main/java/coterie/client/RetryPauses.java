@@ -1,12 +1,13 @@
 package coterie.client;
 
-import org.jspecify.annotations.Nullable;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.CompletionException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The pauses between attempts. They are random, so that clients do not retry together. */
 final class RetryPauses {
@@ -51,23 +52,31 @@ final class RetryPauses {
     }
 
     /**
-     * Starts an idempotent call again after an unknown outcome or a transient failure. The failure
-     * of the inner future is the application's, and final.
+     * Starts an idempotent call again after an unknown outcome or a transient failure.
+     *
+     * @param lastStep is not repeated, whatever its failure
      */
-    static <T> CompletableFuture<T> restartAfterOutages(Supplier<CompletableFuture<CompletableFuture<T>>> call) {
+    static <T> CompletableFuture<T> restartAfterOutages(
+            Supplier<CompletableFuture<T>> call, Function<T, CompletableFuture<T>> lastStep) {
         AtomicReference<@Nullable CoterieException> unknown = new AtomicReference<>();
         return Cancellation.recover(
-                Cancellation.compose(restart(call, unknown, null), outcome -> outcome),
+                Cancellation.compose(restart(call, unknown, null), lastStep),
                 failure -> {
                     CoterieException earlier = unknown.get();
                     if (earlier == null) {
                         return CompletableFuture.failedFuture(failure);
                     }
                     // The function's own exception would claim that nothing was written.
-                    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+                    Throwable cause =
+                            failure instanceof CompletionException ? failure.getCause() : failure;
                     throw cause instanceof CoterieException last
                             ? last.asUnknown()
-                            : new CoterieException(earlier.status(), earlier.code(), earlier.detail(), true, cause);
+                            : new CoterieException(
+                                    earlier.status(),
+                                    earlier.code(),
+                                    earlier.detail(),
+                                    true,
+                                    cause);
                 });
     }
 
@@ -88,9 +97,10 @@ final class RetryPauses {
                     if (problem.mayHaveApplied()) {
                         unknown.set(problem);
                     }
-                    long millis = Math.max(
-                            min(problem.retryAfter(), MAX_RETRY_AFTER).toMillis(),
-                            ThreadLocalRandom.current().nextLong(500, 1_000));
+                    long millis =
+                            Math.max(
+                                    min(problem.retryAfter(), MAX_RETRY_AFTER).toMillis(),
+                                    ThreadLocalRandom.current().nextLong(500, 1_000));
                     return Cancellation.compose(
                             Threads.pause(Duration.ofMillis(millis)),
                             ignored -> restart(call, unknown, sinceNanos));

@@ -129,7 +129,8 @@ public final class StrongBucket<T> {
         return Cancellation.map(sendSnapshot(client, keys), response -> entriesOf(keys, response));
     }
 
-    static CompletableFuture<Response> sendSnapshot(Coterie client, List<? extends StrongKey<?>> keys) {
+    static CompletableFuture<Response> sendSnapshot(
+            Coterie client, List<? extends StrongKey<?>> keys) {
         ObjectNode document = DocumentCodec.JSON.createObjectNode();
         keys.forEach(key -> document.withArray("keys").add(key.newJsonEntry()));
         return client.send(
@@ -140,7 +141,9 @@ public final class StrongBucket<T> {
     static List<Versioned<byte[]>> entriesOf(List<? extends StrongKey<?>> keys, Response snapshot) {
         List<Versioned<byte[]>> entries = new ArrayList<>();
         for (Versioned<byte[]> entry : DocumentCodec.readEntries(snapshot.successful().body())) {
-            entries.add(new Versioned<>(keys.get(entries.size()).key(), entry.value(), entry.version()));
+            entries.add(
+                    new Versioned<>(
+                            keys.get(entries.size()).key(), entry.value(), entry.version()));
         }
         return entries;
     }
@@ -199,7 +202,8 @@ public final class StrongBucket<T> {
 
     private StrongBucket<T> keepingExpiryOf(Response read) {
         return expiry.equals(WriteExpiry.BUCKET_DEFAULT)
-                ? withExpiry(WriteExpiry.keeping(!read.isAbsent(), WriteExpiry.reportedExpiry(read)))
+                ? withExpiry(
+                        WriteExpiry.keeping(!read.isAbsent(), WriteExpiry.reportedExpiry(read)))
                 : this;
     }
 
@@ -210,7 +214,8 @@ public final class StrongBucket<T> {
      *
      * @param once any id of the request
      */
-    public CompletableFuture<Versioned<T>> update(String key, String once, Function<Optional<T>, T> change) {
+    public CompletableFuture<Versioned<T>> update(
+            String key, String once, Function<Optional<T>, T> change) {
         return Cancellation.write(update(key, once, change, Runnable::run));
     }
 
@@ -218,17 +223,19 @@ public final class StrongBucket<T> {
             String key, String once, Function<Optional<T>, T> change, Executor executor) {
         StrongKey<T> target = key(key);
         StrongKey<T> record = client.onceRecord(OnceRecords.keyOfUpdate(name, key, once), codec);
-        Function<TransactionScope, Optional<Versioned<T>>> body = tx -> {
-            Versioned<byte[]> first = tx.stored(record);
-            if (first.value().isPresent()) {
-                return Optional.of(codec.forUpdate().read(key, first.value().get(), first.version()));
-            }
-            T value = change.apply(tx.get(target));
-            byte[] bytes = codec.encode(value);
-            tx.putEncoded(target, bytes);
-            tx.putEncoded(record, bytes);
-            return Optional.of(new Versioned<>(key, Optional.of(value), null));
-        };
+        Function<TransactionScope, Optional<Versioned<T>>> body =
+                tx -> {
+                    Versioned<byte[]> first = tx.stored(record);
+                    if (first.value().isPresent()) {
+                        return Optional.of(
+                                codec.forUpdate().read(key, first.value().get(), first.version()));
+                    }
+                    T value = change.apply(tx.get(target));
+                    byte[] bytes = codec.encode(value);
+                    tx.putEncoded(target, bytes);
+                    tx.putEncoded(record, bytes);
+                    return Optional.of(new Versioned<>(key, Optional.of(value), null));
+                };
         return Cancellation.map(
                 TransactionScope.run(client, List.of(record, target), true, executor, body),
                 outcome -> {

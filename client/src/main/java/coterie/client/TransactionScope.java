@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -36,9 +37,22 @@ public final class TransactionScope {
     private record Write(StrongBucket<?> bucket, Optional<byte[]> value) {}
 
     /**
+     * @param thrown the function's exception, which must count neither as a conflict nor as an
+     *     outage
      * @param version null if nothing was written
      */
-    record Outcome<R>(Optional<R> result, @Nullable String version) {}
+    record Outcome<R>(Optional<R> result, @Nullable Throwable thrown, @Nullable String version) {
+
+        private Outcome<R> withVersion(Optional<String> committed) {
+            return new Outcome<>(result, thrown, committed.orElse(null));
+        }
+
+        private CompletableFuture<Outcome<R>> orFailure() {
+            return thrown == null
+                    ? CompletableFuture.completedFuture(this)
+                    : CompletableFuture.failedFuture(thrown);
+        }
+    }
 
     private final Coterie client;
     private final Set<StrongKey<?>> used = new HashSet<>();
@@ -72,12 +86,14 @@ public final class TransactionScope {
             Executor executor,
             Function<TransactionScope, Optional<R>> body) {
         client.rejectRequestId();
-        List<StrongKey<?>> keys = List.copyOf(declared.stream().distinct().toList());
-        Supplier<CompletableFuture<CompletableFuture<Outcome<R>>>> attempts =
-                () -> RetryPauses.retryConflicts(() -> new TransactionScope(client).attempt(keys, executor, body));
+        List<StrongKey<?>> keys = List.copyOf(new LinkedHashSet<>(declared));
+        Supplier<CompletableFuture<Outcome<R>>> attempts =
+                () ->
+                        RetryPauses.retryConflicts(
+                                () -> new TransactionScope(client).attempt(keys, executor, body));
         return hasRecord
-                ? RetryPauses.restartAfterOutages(attempts)
-                : Cancellation.compose(attempts.get(), outcome -> outcome);
+                ? RetryPauses.restartAfterOutages(attempts, Outcome::orFailure)
+                : Cancellation.compose(attempts.get(), Outcome::orFailure);
     }
 
     /** Like {@link #run}, but returns the recorded result if the id has one. */
@@ -91,38 +107,50 @@ public final class TransactionScope {
         StrongKey<R> record = client.onceRecord(OnceRecords.keyOfTransaction(once), codec);
         List<StrongKey<?>> keys = new ArrayList<>(List.of(record));
         keys.addAll(declared);
-        return run(client, keys, true, executor, tx -> {
-            Optional<byte[]> recorded = tx.stored(record).value();
-            if (recorded.isPresent()) {
-                return Optional.ofNullable(OnceRecords.decodeResult(codec, recorded.get()));
-            }
-            Optional<R> result = body.apply(tx);
-            tx.putEncoded(record, OnceRecords.encodeResult(codec, result.orElse(null)));
-            return result;
-        });
+        return run(
+                client,
+                keys,
+                true,
+                executor,
+                tx -> {
+                    Optional<byte[]> recorded = tx.stored(record).value();
+                    if (recorded.isPresent()) {
+                        return Optional.ofNullable(OnceRecords.decodeResult(codec, recorded.get()));
+                    }
+                    Optional<R> result = body.apply(tx);
+                    tx.putEncoded(record, OnceRecords.encodeResult(codec, result.orElse(null)));
+                    return result;
+                });
     }
 
-    /** The inner future has the function's exception, which must not count as a conflict. */
-    private <R> CompletableFuture<CompletableFuture<Outcome<R>>> attempt(
+    private <R> CompletableFuture<Outcome<R>> attempt(
             List<StrongKey<?>> declared,
             Executor executor,
             Function<TransactionScope, Optional<R>> body) {
         declared.forEach(this::use);
-        CompletableFuture<CompletableFuture<Outcome<R>>> attempt =
-                Cancellation.readThenWrite(read(declared), executor, reads -> {
-                    remember(reads);
-                    try {
-                        Optional<R> result = body.apply(this);
-                        close();
-                        return () -> Cancellation.map(finish(true), version ->
-                                CompletableFuture.completedFuture(new Outcome<>(result, version.orElse(null))));
-                    } catch (Throwable thrown) {
-                        close();
-                        return () -> Cancellation.map(finish(false), version -> CompletableFuture.failedFuture(thrown));
-                    }
-                });
-        var unused = attempt.whenComplete((outcome, thrown) -> ended.complete(null));
+        CompletableFuture<Outcome<R>> attempt =
+                Cancellation.readThenWrite(
+                        read(declared),
+                        executor,
+                        reads -> {
+                            remember(reads);
+                            Outcome<R> outcome = outcomeOf(body);
+                            return () ->
+                                    Cancellation.map(
+                                            finish(outcome.thrown() == null), outcome::withVersion);
+                        });
+        Cancellation.propagate(attempt, ended);
         return attempt;
+    }
+
+    private <R> Outcome<R> outcomeOf(Function<TransactionScope, Optional<R>> body) {
+        try {
+            return new Outcome<>(body.apply(this), null, null);
+        } catch (Throwable thrown) {
+            return new Outcome<>(Optional.empty(), thrown, null);
+        } finally {
+            close();
+        }
     }
 
     /**
@@ -143,7 +171,9 @@ public final class TransactionScope {
 
     synchronized void putEncoded(StrongKey<?> key, byte[] value) {
         use(key);
-        Optional.ofNullable(readSet.get(key)).map(Read::stored).ifPresent(RoundedReads::requireExact);
+        Optional.ofNullable(readSet.get(key))
+                .map(Read::stored)
+                .ifPresent(RoundedReads::requireExact);
         writeSet.put(key, new Write(key.bucket(), Optional.of(value)));
         if (!key.bucket().expiry().equals(WriteExpiry.BUCKET_DEFAULT)) {
             expiries.put(key, key.bucket().expiry());
@@ -167,8 +197,11 @@ public final class TransactionScope {
         requireOpen();
         key.bucket().rejectRequestId();
         if (used.size() == MAX_KEYS && !used.contains(key)) {
-            throw fail(new IllegalArgumentException(
-                    "a transaction is limited to " + MAX_KEYS + " keys, including the record of once"));
+            throw fail(
+                    new IllegalArgumentException(
+                            "a transaction is limited to "
+                                    + MAX_KEYS
+                                    + " keys, including the record of once"));
         }
         used.add(key);
         return readSet.containsKey(key) || writeSet.containsKey(key);
@@ -179,8 +212,13 @@ public final class TransactionScope {
         Write write = writeSet.get(key);
         Optional<Versioned<byte[]>> read = Optional.ofNullable(readSet.get(key)).map(Read::stored);
         return (write == null ? stored(key).value() : write.value())
-                .map(bytes -> codec.decode(key.key(), bytes,
-                        rounding -> read.ifPresent(stored -> RoundedReads.add(stored, rounding))));
+                .map(bytes ->
+                        codec.decode(
+                                key.key(),
+                                bytes,
+                                rounding ->
+                                        read.ifPresent(
+                                                stored -> RoundedReads.add(stored, rounding))));
     }
 
     private void awaitRead(StrongKey<?> key) {
@@ -231,12 +269,18 @@ public final class TransactionScope {
             return CompletableFuture.completedFuture(Map.of());
         }
         if (keys.size() > 1) {
-            return Cancellation.map(StrongBucket.sendSnapshot(reader, keys), response -> readsOf(keys, response));
+            return Cancellation.map(
+                    StrongBucket.sendSnapshot(reader, keys), response -> readsOf(keys, response));
         }
         StrongKey<?> key = keys.get(0);
         return Cancellation.map(
                 reader.send(key.bucket().request("GET", key.key())),
-                response -> Map.of(key, new Read(StrongBucket.stored(key.key(), response), WriteExpiry.reportedExpiry(response))));
+                response ->
+                        Map.of(
+                                key,
+                                new Read(
+                                        StrongBucket.stored(key.key(), response),
+                                        WriteExpiry.reportedExpiry(response))));
     }
 
     private static Map<StrongKey<?>, Read> readsOf(List<StrongKey<?>> keys, Response snapshot) {
@@ -244,7 +288,8 @@ public final class TransactionScope {
         JsonNode fields = snapshot.document().path("keys");
         Map<StrongKey<?>, Read> reads = new LinkedHashMap<>();
         for (int i = 0; i < keys.size(); i++) {
-            Optional<String> time = Optional.ofNullable(fields.path(i).path("expiresAt").textValue());
+            Optional<String> time =
+                    Optional.ofNullable(fields.path(i).path("expiresAt").textValue());
             reads.put(keys.get(i), new Read(entries.get(i), time.map(Instant::parse)));
         }
         return reads;
@@ -275,7 +320,11 @@ public final class TransactionScope {
     private void requireUnchanged(StrongKey<?> key, Read current) {
         if (!Objects.equals(current.stored().version(), stored(key).version())) {
             throw new CoterieException(
-                    412, "precondition-failed", "the transaction's keys keep changing", false, null);
+                    412,
+                    "precondition-failed",
+                    "the transaction's keys keep changing",
+                    false,
+                    null);
         }
     }
 
@@ -287,7 +336,8 @@ public final class TransactionScope {
             if (write == null) {
                 transaction.addEntry(key.bucket(), read.stored());
             } else {
-                WriteExpiry kept = WriteExpiry.keeping(read.stored().version() != null, read.expiresAt());
+                WriteExpiry kept =
+                        WriteExpiry.keeping(read.stored().version() != null, read.expiresAt());
                 transaction.write(
                         write.bucket().withExpiry(expiries.getOrDefault(key, kept)),
                         read.stored(),

@@ -28,9 +28,13 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant expiresAt) {
         return new WriteExpiry(ttl.toMillis() + "ms", null);
     }
 
-    /** Keeps the expiry of a value that was read, or its lack of one. A new key gets the default. */
+    /**
+     * Keeps the expiry of a value that was read, or its lack of one. A new key gets the default.
+     */
     static WriteExpiry keeping(boolean exists, Optional<Instant> expiresAt) {
-        return expiresAt.map(time -> new WriteExpiry(null, time)).orElse(exists ? NONE : BUCKET_DEFAULT);
+        return expiresAt
+                .map(time -> new WriteExpiry(null, time))
+                .orElse(exists ? NONE : BUCKET_DEFAULT);
     }
 
     Request addTo(Request request) {

@@ -31,7 +31,8 @@ class TransactTest {
     private final BlockingCoterie client =
             Coterie.builder(node.url()).attempts(1).timeout(Duration.ofDays(1)).build().blocking();
 
-    private final BlockingStrongBucket<Integer> bank = client.strongBucket("b", Codec.json(Integer.class));
+    private final BlockingStrongBucket<Integer> bank =
+            client.strongBucket("b", Codec.json(Integer.class));
 
     TransactTest() throws IOException {
         node.headers.put("ETag", "\"1\"");
@@ -75,14 +76,16 @@ class TransactTest {
         node.respondWith("200 0", "200 0", "403", "200 0", "200 0", UNCHANGED);
 
         assertThat(failureOf(() -> client.transact(tx -> 1 / sum(tx))).status()).isEqualTo(403);
-        assertThatThrownBy(() -> client.transact(tx -> 1 / sum(tx))).isInstanceOf(ArithmeticException.class);
+        assertThatThrownBy(() -> client.transact(tx -> 1 / sum(tx)))
+                .isInstanceOf(ArithmeticException.class);
     }
 
     @Test
     void declaredKeysTakeOneRequest() {
         node.respondWith("200 {'keys':[{'version':'1','json':4},{'version':'1','json':6}]}");
 
-        assertThat(client.transactAndGet(List.of(bank.key("a"), bank.key("b")), this::sum)).isEqualTo(10);
+        assertThat(client.transactAndGet(List.of(bank.key("a"), bank.key("b")), this::sum))
+                .isEqualTo(10);
         assertThat(methods()).isEqualTo("POST");
     }
 
@@ -90,11 +93,14 @@ class TransactTest {
     void concurrentReadsOfAKeySeeOneVersion() throws InterruptedException {
         node.respondWith("200 1", "200 2", "200 1");
         node.holds = line -> true;
-        Function<TransactionScope, Boolean> body = tx -> {
-            var first = CompletableFuture.supplyAsync(() -> tx.get(bank.key("a")), Threads::runCallback);
-            Optional<Integer> second = tx.get(bank.key("a"));
-            return first.join().equals(second);
-        };
+        Function<TransactionScope, Boolean> body =
+                tx -> {
+                    var first =
+                            CompletableFuture.supplyAsync(
+                                    () -> tx.get(bank.key("a")), Threads::runCallback);
+                    Optional<Integer> second = tx.get(bank.key("a"));
+                    return first.join().equals(second);
+                };
         CompletableFuture<Boolean> isSame = client.async().transact(body);
         node.awaitCount("/v1/strong", 2);
         node.resumed.complete(null);
@@ -122,7 +128,8 @@ class TransactTest {
         node.respondWith("503", "200 1");
 
         assertThat(failureOf(() -> client.transact(fillingQuietly(2))).mayHaveApplied()).isFalse();
-        assertThatThrownBy(() -> client.transact(fillingQuietly(129))).hasMessageContaining("128 keys");
+        assertThatThrownBy(() -> client.transact(fillingQuietly(129)))
+                .hasMessageContaining("128 keys");
         assertThat(methods()).isEqualTo("GET GET");
     }
 
@@ -139,8 +146,11 @@ class TransactTest {
         node.respondWith(ABSENT, "504", ABSENT, ABSENT, "504", "403");
 
         CoterieException thrown =
-                failureOf(() -> client.transact("id", Long.class, tx -> 1 / (1 - node.count("PUT"))));
-        assertThat(thrown).hasCauseInstanceOf(ArithmeticException.class).matches(CoterieException::mayHaveApplied);
+                failureOf(
+                        () -> client.transact("id", Long.class, tx -> 1 / (1 - node.count("PUT"))));
+        assertThat(thrown)
+                .hasCauseInstanceOf(ArithmeticException.class)
+                .matches(CoterieException::mayHaveApplied);
         CoterieException rejected = failureOf(() -> client.transact("id", Long.class, tx -> 1L));
         assertThat(rejected.status()).isEqualTo(403);
         assertThat(rejected.mayHaveApplied()).isTrue();
@@ -152,18 +162,24 @@ class TransactTest {
         BlockingCoterie view = client.async().with("coterie-request-id", "pay-1").blocking();
         BlockingStrongBucket<String> texts = view.strongBucket("b", Codec.TEXT);
 
-        assertThat(List.<ThrowingCallable>of(
-                        () -> client.transact("id", Object.class, tx -> 1L),
-                        () -> client.transact("", Integer.class, this::add),
-                        () -> view.transact(this::add),
-                        () -> view.bucket("b", Codec.TEXT, String::concat).update("k", old -> ""),
-                        () -> texts.update("k", old -> ""),
-                        () -> client.transact(List.of(), tx -> tx.put(texts.key("k"), ""))))
-                .allSatisfy(call -> assertThatThrownBy(call)
-                        .isInstanceOf(IllegalArgumentException.class)
-                        .hasMessageContaining("once"));
-        assertThatThrownBy(() -> bank.update("k", "\ud800", old -> 1)).hasMessageContaining("surrogate");
-        assertThatThrownBy(() -> client.async().withOnceTtl(Duration.ofMinutes(59))).hasMessageContaining("one hour");
+        assertThat(
+                        List.<ThrowingCallable>of(
+                                () -> client.transact("id", Object.class, tx -> 1L),
+                                () -> client.transact("", Integer.class, this::add),
+                                () -> view.transact(this::add),
+                                () ->
+                                        view.bucket("b", Codec.TEXT, String::concat)
+                                                .update("k", old -> ""),
+                                () -> texts.update("k", old -> ""),
+                                () -> client.transact(List.of(), tx -> tx.put(texts.key("k"), ""))))
+                .allSatisfy(call ->
+                        assertThatThrownBy(call)
+                                .isInstanceOf(IllegalArgumentException.class)
+                                .hasMessageContaining("once"));
+        assertThatThrownBy(() -> bank.update("k", "\ud800", old -> 1))
+                .hasMessageContaining("surrogate");
+        assertThatThrownBy(() -> client.async().withOnceTtl(Duration.ofMinutes(59)))
+                .hasMessageContaining("one hour");
         assertThat(methods()).isEqualTo("GET");
     }
 }

@@ -101,16 +101,16 @@ class DeviceServiceTest {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3)) {
             String[] urls = {cluster.url(0), cluster.url(1), cluster.url(2)};
             startServices(String.join(",", urls), cluster);
-            round();
             roundsDuring(() -> cluster.kill(0));
             cluster.start(0);
             roundsDuring(() -> cluster.isolateFirstNodes(1));
             cluster.heal();
             roundsDuring(() -> cluster.kill(1));
-            cluster.start(1);
 
             for (String request : results.keySet()) {
-                assertThat(call(request.hashCode(), request)).as(request).isEqualTo(results.get(request));
+                assertThat(call(request.hashCode(), request))
+                        .as(request)
+                        .isEqualTo(results.get(request));
             }
             try (Coterie client = Coterie.builder(urls).timeout(Duration.ofMinutes(1)).build()) {
                 assertEachMessageIsStoredOnce(client);
@@ -120,10 +120,15 @@ class DeviceServiceTest {
     }
 
     private void startServices(String urls, PartitionableCluster cluster) throws Exception {
-        ClientShell shell = new ClientShell(directory, Map.of("SAMPLE", SAMPLE.toString(), "COTERIE_URL", urls));
+        ClientShell shell =
+                new ClientShell(
+                        directory, Map.of("SAMPLE", SAMPLE.toString(), "COTERIE_URL", urls));
         shell.assumeToolsAreInstalled();
-        Future<?> installation = threads.submit(() -> shell.assertSucceeds(
-                ClientShell.INSTALL + "cp \"$SAMPLE\"/*.{java,py,ts} .; tsc --target es2022 devices.ts"));
+        Future<?> installation =
+                threads.submit(() ->
+                        shell.assertSucceeds(
+                                ClientShell.INSTALL
+                                        + "cp \"$SAMPLE\"/*.{java,py,ts} .; tsc --target es2022 devices.ts"));
         cluster.startAll();
         installation.get();
         assertTheManualsSectionRuns(shell);
@@ -218,25 +223,37 @@ class DeviceServiceTest {
         Map<String, String> expected = new HashMap<>();
         results.forEach((request, number) -> {
             if (request.startsWith("send ")) {
-                expected.put(String.format(Locale.ROOT, "ann/%010d", number.asLong()), request.split(" ", -1)[2]);
+                expected.put(
+                        String.format(Locale.ROOT, "ann/%010d", number.asLong()),
+                        request.split(" ", -1)[2]);
             }
         });
         Map<String, String> stored = new HashMap<>();
         for (Versioned<String> entry :
                 client.strongBucket("inbox@", Codec.json(String.class))
-                        .range(Range.prefix("ann/").limit(1_000)).join().entries()) {
+                        .range(Range.prefix("ann/").limit(1_000))
+                        .join()
+                        .entries()) {
             stored.put(entry.key(), entry.value().orElseThrow());
         }
 
         assertThat(stored).isEqualTo(expected).hasSize(results.size() / 2);
-        assertThat(client.strongBucket("heads", Codec.json(Integer.class)).get("ann").join().value())
+        assertThat(
+                        client.strongBucket("heads", Codec.json(Integer.class))
+                                .get("ann")
+                                .join()
+                                .value())
                 .contains(stored.size());
     }
 
     /** Each report adds a field, so their results have every size once, and the last is stored. */
     private void assertEachReportHasCountedOnce(Coterie client) {
         ObjectNode shadow =
-                client.strongBucket("shadows", Codec.json(ObjectNode.class)).get("ann").join().value().orElseThrow();
+                client.strongBucket("shadows", Codec.json(ObjectNode.class))
+                        .get("ann")
+                        .join()
+                        .value()
+                        .orElseThrow();
         List<JsonNode> reported = results.values().stream().filter(JsonNode::isObject).toList();
 
         assertThat(shadow.size()).isEqualTo(reported.size() + 1);

@@ -59,16 +59,19 @@ class JavaTransactionsTest {
     void aKeyThatIsOnlyReadIsACondition() {
         BlockingStrongBucket<Integer> bank = client.strongBucket("copies", NUMBER);
 
-        Optional<Integer> copy = client.async().transact(tx -> {
-            int value = tx.get(bank.key("a")).orElse(0);
-            if (value == 0) {
-                bank.put("a", 1);
-            }
-            for (int i = 1; i < 128; i++) {
-                tx.put(bank.key("" + i), value);
-            }
-            return tx.get(bank.key("1"));
-        }).join();
+        Optional<Integer> copy =
+                client.async()
+                        .transact(tx -> {
+                            int value = tx.get(bank.key("a")).orElse(0);
+                            if (value == 0) {
+                                bank.put("a", 1);
+                            }
+                            for (int i = 1; i < 128; i++) {
+                                tx.put(bank.key("" + i), value);
+                            }
+                            return tx.get(bank.key("1"));
+                        })
+                        .join();
 
         assertThat(copy).contains(1).isEqualTo(bank.get("127").value());
     }
@@ -79,7 +82,8 @@ class JavaTransactionsTest {
         String once = "any \n/ü😀".repeat(100);
         Function<TransactionScope, Receipt> refusal = JavaTransactionsTest::refuse;
 
-        assertThatThrownBy(() -> client.transact(once, Receipt.class, refusal)).hasMessageContaining("refused");
+        assertThatThrownBy(() -> client.transact(once, Receipt.class, refusal))
+                .hasMessageContaining("refused");
         assertThat(client.transact(once, Receipt.class, _ -> new Receipt("tea", 1)))
                 .isEqualTo(client.async().transact(once, Receipt.class, refusal).join());
         assertThat(client.transact("null", Receipt.class, _ -> null)).isNull();
@@ -102,9 +106,11 @@ class JavaTransactionsTest {
         BlockingStrongBucket<Integer> ids = client.strongBucket("ids", NUMBER);
         for (String octets : List.of("transact\n", "update\nb\n4\n\303\251%\377")) {
             byte[] text = (octets + "\303\274").getBytes(ISO_8859_1);
-            String key = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(text));
+            String key =
+                    HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(text));
             assertThat(ids.get(key).value()).contains(1);
-            assertThat(ids.expiresAt(key).orElseThrow()).isAfter(Instant.now().plus(Duration.ofDays(6)));
+            assertThat(ids.expiresAt(key).orElseThrow())
+                    .isAfter(Instant.now().plus(Duration.ofDays(6)));
         }
     }
 
@@ -116,7 +122,8 @@ class JavaTransactionsTest {
                 Map.of(
                         "update", key -> bank.update(key, _ -> 1),
                         "once", key -> bank.update(key, "id", _ -> 1),
-                        "transact", key -> client.transact(List.of(), tx -> tx.put(bank.key(key), 1)));
+                        "transact",
+                                key -> client.transact(List.of(), tx -> tx.put(bank.key(key), 1)));
 
         changes.forEach((name, change) -> {
             bank.expiringAt(LATER).put(name + "-later", 0);
@@ -153,16 +160,20 @@ class JavaTransactionsTest {
         strong.expiring(HOUR).put("k", 1);
         List<Optional<Instant>> renewals = new ArrayList<>();
 
-        plain.update("k", _ -> {
-            renewals.add(plain.touch("k", Duration.ofDays(1)));
-            return 2;
-        });
-        strong.update("k", _ -> {
-            if (renewals.size() == 1) {
-                renewals.add(strong.touch("k", Duration.ofDays(1)));
-            }
-            return 2;
-        });
+        plain.update(
+                "k",
+                _ -> {
+                    renewals.add(plain.touch("k", Duration.ofDays(1)));
+                    return 2;
+                });
+        strong.update(
+                "k",
+                _ -> {
+                    if (renewals.size() == 1) {
+                        renewals.add(strong.touch("k", Duration.ofDays(1)));
+                    }
+                    return 2;
+                });
 
         assertThat(renewals).containsExactly(plain.expiresAt("k"), strong.expiresAt("k"));
     }
