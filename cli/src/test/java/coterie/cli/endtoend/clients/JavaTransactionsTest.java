@@ -51,8 +51,8 @@ class JavaTransactionsTest {
         cluster = new EmbeddedCluster(directory, 1, new SettingSources());
     }
 
-    private static <A, R> R refuse(A argument) {
-        throw new IllegalStateException("refused " + argument);
+    private static <T> T refuse(Optional<T> old) {
+        throw new IllegalStateException("refused " + old);
     }
 
     @Test
@@ -80,7 +80,7 @@ class JavaTransactionsTest {
     void aRepeatedCallReturnsTheFirstResult() {
         BlockingStrongBucket<Integer> bank = client.strongBucket("repeats", NUMBER);
         String once = "any \n/ü😀".repeat(100);
-        Function<TransactionScope, Receipt> refusal = JavaTransactionsTest::refuse;
+        Function<TransactionScope, Receipt> refusal = _ -> refuse(Optional.empty());
 
         assertThatThrownBy(() -> client.transact(once, Receipt.class, refusal))
                 .hasMessageContaining("refused");
