@@ -48,6 +48,8 @@ public final class ApiClient {
     /** Makes a read without an R of its own overlap the bucket's writes. */
     public static final String OVERLAP_HEADER = "Coterie-Overlap";
 
+    public static final String BATCH_TARGET = "/v1/batch";
+
     /** Exceeds the longest timeout that a request may specify. */
     public static final Duration LONGEST_TIMEOUT = Duration.ofSeconds(70);
 
@@ -65,6 +67,7 @@ public final class ApiClient {
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     private final Coterie client;
+    private final @Nullable Retries retries;
     private volatile boolean isPathPreserved;
 
     /**
@@ -75,9 +78,14 @@ public final class ApiClient {
     }
 
     public ApiClient(Coterie client) {
+        this(client, null);
+    }
+
+    private ApiClient(Coterie client, @Nullable Retries retries) {
         // The JDK's client logs, so initialize logging now, before several threads race to do it.
         LoggerFactory.getILoggerFactory();
         this.client = client;
+        this.retries = retries;
         OPEN_CLIENTS.add(client);
     }
 
@@ -96,6 +104,11 @@ public final class ApiClient {
                 .attempts(urls.length)
                 .plainRotation()
                 .probeBeforeWrites();
+    }
+
+    /** Returns a client whose {@link #request} waits out overload and brief outages. */
+    public ApiClient withRetries(Retries pauses) {
+        return new ApiClient(client, pauses);
     }
 
     /** Returns a client that adds the header to each request. */
@@ -269,7 +282,36 @@ public final class ApiClient {
      */
     public ApiResponse request(
             String method, String target, Map<String, String> headers, byte @Nullable [] body) {
-        return startRequest(method, target, headers, body).get();
+        return resending(
+                method,
+                target,
+                headers,
+                attemptHeaders -> {
+                    ApiResponse response = startRequest(method, target, attemptHeaders, body).get();
+                    if (retries != null && response.status() >= 429) {
+                        ProblemException problem = ProblemException.of(response);
+                        if (problem.isTransient()) {
+                            throw problem;
+                        }
+                    }
+                    return response;
+                });
+    }
+
+    /**
+     * Calls {@code send} once or, {@linkplain #withRetries with retries}, again after each transient
+     * failure that it throws.
+     *
+     * @param send gets the headers, with those that make a resend safe
+     */
+    public <T> T resending(
+            String method,
+            String target,
+            Map<String, String> headers,
+            Function<Map<String, String>, T> send) {
+        return retries == null
+                ? send.apply(headers)
+                : new ResentRequest(retries, method, target, headers).run(send);
     }
 
     /**
@@ -339,7 +381,11 @@ public final class ApiClient {
                                         .plusMillis(steps * Long.parseLong(millis)))
                         : wait.isZero() ? client : client.withTimeout(LONGEST_TIMEOUT);
         try {
-            return clientWithTimeout.open(request).join();
+            Response response = clientWithTimeout.open(request).join();
+            if (retries != null) {
+                retries.onResponse();
+            }
+            return response;
         } catch (CompletionException e) {
             throw e.getCause() instanceof CoterieException failure
                     ? new UnreachableException(failure)

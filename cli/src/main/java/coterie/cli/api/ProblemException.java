@@ -62,6 +62,19 @@ public final class ProblemException extends RuntimeException {
         return status < 500 && status != OVERLOADED;
     }
 
+    /** Whether waiting may help. It does not bring back lost data, or finish an upgrade. */
+    public boolean isTransient() {
+        return !isNonRetryable() && !isUpgradePending() && !isDataLost();
+    }
+
+    public boolean isOverload() {
+        return status == OVERLOADED;
+    }
+
+    public boolean isDataLost() {
+        return replicaStates().contains("data-lost");
+    }
+
     /** Whether it has this problem code, or this error type of the DynamoDB API. */
     public boolean hasCode(String expected) {
         return expected.equals(code);

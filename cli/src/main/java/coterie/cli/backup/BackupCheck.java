@@ -114,7 +114,7 @@ final class BackupCheck {
         String name = store.describe(file.name());
         long lines = 0;
         try {
-            RecordReader records = RecordReader.of(new LookaheadReader(in), null);
+            RecordReader records = RecordReader.ofJson(new LookaheadReader(in));
             for (RecordReader.InputRecord line = records.next();
                     line != null;
                     line = records.next()) {
@@ -143,7 +143,7 @@ final class BackupCheck {
             }
             return;
         }
-        ImportedLine parsed = ImportedLine.read(line.json(), line.line(), null);
+        ImportedLine parsed = ImportedLine.read(line.json(), line.line());
         try {
             parsed.requireValidIn(BucketRestore.spaceOf(file));
         } catch (ProblemException e) {

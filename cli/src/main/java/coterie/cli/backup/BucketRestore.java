@@ -212,9 +212,7 @@ final class BucketRestore implements RestoreTarget {
                                 addsOnlyMissing
                                         ? ImportedLine.OtherValue.KEEP
                                         : ImportedLine.OtherValue.KEEP_UNLESS_PARTIAL),
-                        null,
-                        true,
-                        outcomes);
+                        List.of(), true, outcomes);
         lines.storeAll(in, file.name());
         lines.requireNoFailure();
         new LeftOut(outcomes.expired, outcomes.kept).save(saved, file);

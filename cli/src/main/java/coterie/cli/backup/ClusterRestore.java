@@ -1,5 +1,6 @@
 package coterie.cli.backup;
 
+import coterie.cli.api.Retries;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.backup.BackupManifest.StoredFile;
@@ -23,20 +24,14 @@ import java.util.function.LongConsumer;
  */
 final class ClusterRestore {
 
-    /** A step fails after this many errors of the cluster. */
-    static final int MAX_ATTEMPTS = 6;
-
-    static final Backoff BACKOFF =
-            new Backoff(Duration.ofSeconds(1).toNanos(), Duration.ofSeconds(15).toNanos());
-
     private static final Duration BACKFILL_POLL_PAUSE = Duration.ofMillis(500);
 
-    private static final String RESUME_ADVICE = "\nRun the command again to resume.";
+    
 
     private final BackupStore store;
     private final BackupManifest manifest;
     private final RestoreSelection selection;
-    private final Backoff backoff;
+    private final Retries retries;
 
     /** The files that each target still needs. */
     private final Map<RestoreTarget, List<StoredFile>> pending = new LinkedHashMap<>();
@@ -67,7 +62,7 @@ final class ClusterRestore {
         this.store = store;
         this.manifest = manifest;
         this.selection = selection;
-        this.backoff = backoff;
+        this.retries = new Retries(backoff);
     }
 
     /**
@@ -209,7 +204,7 @@ final class ClusterRestore {
             throw new ProblemException(
                     "incomplete: everything was restored except for the lines rejected above:\n  "
                             + String.join("\n  ", incompleteFiles)
-                            + RESUME_ADVICE);
+                            + Retries.RESUME_ADVICE);
         }
     }
 
@@ -270,21 +265,22 @@ final class ClusterRestore {
     /** A restore may take hours, so it outlasts overload and the restart of a node. */
     private <T> T retry(String title, Step<T> step) throws IOException, InterruptedException {
         String subject = " (" + title + ")";
-        for (int attempt = 1; ; attempt++) {
+        Retries.Attempts attempts = retries.start(subject);
+        while (true) {
             try {
                 return step.run();
             } catch (ProblemException e) {
-                if (e.isNonRetryable() || attempt == MAX_ATTEMPTS) {
-                    throw e.withSuffix(subject + RESUME_ADVICE);
+                if (e.isNonRetryable() || !attempts.awaitNext(e)) {
+                    throw e.withSuffix(subject + Retries.RESUME_ADVICE);
                 }
-                System.err.println("retrying after " + e.getMessage() + subject);
+                
             } catch (UnreachableException e) {
-                if (attempt == MAX_ATTEMPTS) {
-                    throw new UnreachableException(e.getMessage() + subject + RESUME_ADVICE, e);
+                if (!attempts.awaitNext(e)) {
+                    throw new UnreachableException(e.getMessage() + subject + Retries.RESUME_ADVICE, e);
                 }
-                System.err.println("retrying after unreachable: " + e.getMessage() + subject);
+                
             }
-            Thread.sleep(Duration.ofNanos(backoff.maxDelayNanos(attempt - 1)));
+            
         }
     }
 }

@@ -1,5 +1,6 @@
 package coterie.cli.backup;
 
+import coterie.cli.api.Retries;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.StandardStream;
@@ -127,7 +128,7 @@ public final class RestoreAllCommand implements Subcommand {
                 return 0;
             }
             ApiClient api = client.client();
-            new ClusterRestore(store, manifest, selection, ClusterRestore.BACKOFF)
+            new ClusterRestore(store, manifest, selection, Retries.BACKOFF)
                     .run(
                             TargetCluster.connect(client.memberClients(api), allowsMissingMembers),
                             work == null ? RestoreDirectory.defaultParent(System.getenv()) : work,

@@ -124,7 +124,7 @@ public final class BatchClient {
     public int read(
             List<byte[]> requests, Map<String, String> headers, Predicate<Result> consumer) {
         int accepted = 0;
-        try (Lines lines = open(requests, headers)) {
+        try (Lines lines = open(requests, headers, false)) {
             while (lines != null
                     && accepted < requests.size()
                     && consumer.test(parse(lines.next()))) {
@@ -140,15 +140,17 @@ public final class BatchClient {
     }
 
     /**
-     * Sends writes. A failure is thrown, because repeating a write with an unknown outcome could
-     * silently create a sibling.
+     * Sends writes. A failure is thrown, because repeating a write with an unknown outcome as a new
+     * one could silently create a sibling.
      *
+     * @param isResend whether overload is thrown too, for the same reason
      * @return their results, or none if the batch was rejected
      */
-    public List<Result> write(List<byte[]> requests, Map<String, String> headers) {
+    public List<Result> write(
+            List<byte[]> requests, Map<String, String> headers, boolean isResend) {
         List<Result> results = new ArrayList<>();
-        try (Lines lines = open(requests, headers)) {
-            while (lines != null && results.size() < requests.size()) {
+        try (Lines lines = open(requests, headers, isResend)) {
+ while (lines != null && results.size() < requests.size()) {
                 results.add(parse(lines.next()));
             }
             if (lines != null) {
@@ -163,7 +165,7 @@ public final class BatchClient {
     }
 
     /** Returns null if no request was executed. */
-    private @Nullable Lines open(List<byte[]> requests, Map<String, String> headers)
+    private @Nullable Lines open(List<byte[]> requests, Map<String, String> headers, boolean isResend)
             throws IOException {
         if (!isAvailable || requests.isEmpty()) {
             return null;
@@ -176,7 +178,7 @@ public final class BatchClient {
             if (e.isMissingRoute()) {
                 isAvailable = false;
             }
-            if (e.isClientError()) {
+            if (e.isClientError() && !(isResend && e.isOverload())) {
                 return null;
             }
             throw new IOException(e);
@@ -188,7 +190,7 @@ public final class BatchClient {
     public static InputStream post(ApiClient client, Map<String, String> headers, byte[] body) {
         Map<String, String> allHeaders = new LinkedHashMap<>(headers);
         allHeaders.put("Content-Type", BatchRoute.NDJSON_TYPE);
-        return client.stream("POST", "/v1/batch", allHeaders, body);
+        return client.stream("POST", ApiClient.BATCH_TARGET, allHeaders, body);
     }
 
     public static Result parse(byte[] line) throws IOException {

@@ -1,5 +1,8 @@
 package coterie.cli.records;
 
+import coterie.text.InvisibleCharacters;
+import java.util.function.Consumer;
+import java.util.Objects;
 import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.cli.api.ProblemException;
 import java.io.ByteArrayOutputStream;
@@ -14,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the rows of a CSV file (RFC 4180) as JSON objects, with one string field for each column in
- * the header row. The delimiter is the candidate that occurs most often in the header row.
+ * the header row. That is the first row with all of the key's columns, in any letter case. The
+ * delimiter is the candidate that occurs most often in it.
  */
 final class CsvRecordReader implements RecordReader {
 
@@ -23,15 +27,19 @@ final class CsvRecordReader implements RecordReader {
     /** Some spreadsheets declare the delimiter in a line before the header row. */
     private static final String SEPARATOR_DIRECTIVE = "sep=";
 
-    /** Limits how much of an invalid header row appears in the error message. */
+    /** Further down, a cell that equals the key's name is more likely to be data. */
+    private static final int MAX_ROWS_BEFORE_HEADER = 100;
+
+    /** Limits how much of a row appears in a message. */
     private static final int MAX_SHOWN_CHARS = 80;
 
     private static final int NONE = -1;
 
     private final LookaheadReader text;
-    private final char separator;
+    private final Consumer<String> notes;
+    private char separator;
     private final List<String> columns;
-    private final int keyColumn;
+    private List<Integer> keyColumns = List.of();
 
     /** Whether spaces around cells are layout. A header without any shows that they are data. */
     private boolean isPadded = true;
@@ -46,43 +54,135 @@ final class CsvRecordReader implements RecordReader {
     private int openQuoteOffset = NONE;
 
     /**
-     * @throws ProblemException if the text does not start with a header row that contains the key
-     *     column
+     * @throws ProblemException if there is no header row with the key's columns
      */
-    CsvRecordReader(LookaheadReader text, String keyField) throws IOException {
+    CsvRecordReader(LookaheadReader text, List<String> keyFields, Consumer<String> notes)
+            throws IOException {
         this.text = text;
-        String header = peekLine(text);
-        while (header.isBlank() && text.peek(0) >= 0) {
-            text.skipLine();
-            header = peekLine(text);
-        }
-        if (header.startsWith(SEPARATOR_DIRECTIVE)
-                && header.length() == SEPARATOR_DIRECTIVE.length() + 1) {
-            this.separator = header.charAt(SEPARATOR_DIRECTIVE.length());
-            text.skipLine();
-        } else {
-            this.separator = detectSeparator(header);
-        }
-        List<String> names = readRow();
-        this.columns = names == null ? List.of() : names.stream().map(String::strip).toList();
+        this.notes = notes;
+        this.columns = readHeader(keyFields);
         this.isPadded = hasSeenPadding;
-        this.keyColumn = columns.indexOf(keyField);
-        if (keyColumn < 0) {
-            String columnList = String.join(", ", columns);
-            throw badLine(
-                    "is neither JSON nor a CSV header with a column '"
-                            + keyField
-                            + "', but '"
-                            + columnList.substring(
-                                    0, Math.min(MAX_SHOWN_CHARS, columnList.length()))
-                            + "'");
-        }
+        this.keyColumns = keyFields.stream().map(this::fieldName).map(columns::indexOf).toList();
         Set<String> distinct = new HashSet<>();
         for (String column : columns) {
             if (!column.isEmpty() && !distinct.add(column)) {
                 throw badLine("names the column '" + column + "' twice");
             }
         }
+    }
+
+    /**
+     * A row before the header.
+     *
+     * @param shown the start of its text
+     * @param width the number of its cells that are not blank
+     */
+    private record SkippedRow(long line, String shown, int width) {}
+
+    private List<String> readHeader(List<String> keyFields) throws IOException {
+        List<SkippedRow> skipped = new ArrayList<>();
+        ProblemException firstRowError = null;
+        boolean isSeparatorDeclared = false;
+        while (text.peek(0) >= 0 && skipped.size() <= MAX_ROWS_BEFORE_HEADER) {
+            String row = peekLine(text);
+            if (row.startsWith(SEPARATOR_DIRECTIVE)
+                    && row.length() == SEPARATOR_DIRECTIVE.length() + 1) {
+                separator = row.charAt(SEPARATOR_DIRECTIVE.length());
+                isSeparatorDeclared = true;
+                text.skipLine();
+                continue;
+            }
+            separator = isSeparatorDeclared ? separator : detectSeparator(row);
+            hasSeenPadding = false;
+            List<String> cells;
+            try {
+                cells = Objects.requireNonNull(readRow()).stream().map(String::strip).toList();
+            } catch (ProblemException e) {
+                // A title need not be valid CSV.
+                firstRowError = skipped.isEmpty() ? e : firstRowError;
+                skipped.add(new SkippedRow(text.skipLine(), shorten(row), 0));
+                continue;
+            }
+            if (keyFields.stream().noneMatch(field -> matches(cells, field).isEmpty())) {
+                requireNoDataRow(cells, keyFields, skipped);
+                reportSkipped(skipped);
+                return cells;
+            }
+            if (!cells.stream().allMatch(String::isEmpty)) {
+                int width = cells.size() - Collections.frequency(cells, "");
+                skipped.add(new SkippedRow(line, shorten(String.join(", ", cells)), width));
+            }
+        }
+        throw firstRowError == null ? noHeader(keyFields, skipped) : firstRowError;
+    }
+
+    /** The columns with exactly this name or, without any, with this name in another case. */
+    private static List<String> matches(List<String> names, String field) {
+        return names.contains(field)
+                ? List.of(field)
+                : names.stream().filter(field::equalsIgnoreCase).toList();
+    }
+
+    @Override
+    public String fieldName(String keyField) {
+        List<String> names = matches(columns, keyField);
+        if (names.size() > 1) {
+            throw badLine("has the columns " + quote(names) + "; give --key-field in exact case");
+        }
+        return names.getFirst();
+    }
+
+    /** In a table of countries without a column 'id', the row 'ID,Indonesia' is no header. */
+    private void requireNoDataRow(
+            List<String> cells, List<String> keyFields, List<SkippedRow> skipped) {
+        boolean continuesTable =
+                cells.size() > 1
+                        && skipped.size() > 1
+                        && skipped.getLast().line() == line - 1
+                        && skipped.reversed().stream()
+                                .limit(2)
+                                .allMatch(row -> row.width() == cells.size());
+        if (continuesTable && !cells.containsAll(keyFields)) {
+            throw noHeader(keyFields, skipped)
+                    .withSuffix(
+                            "; line %s looks like data, so if '%s' is the header, give --key-field in exact case"
+                                    .formatted(line, shorten(String.join(", ", cells))));
+        }
+    }
+
+    private void reportSkipped(List<SkippedRow> skipped) {
+        for (SkippedRow row : skipped) {
+            notes.accept(
+                    "skipped line %s before the header in line %s: '%s'"
+                            .formatted(row.line(), line, InvisibleCharacters.reveal(row.shown())));
+        }
+    }
+
+    private ProblemException noHeader(List<String> keyFields, List<SkippedRow> skipped) {
+        // Below a title, the widest row is probably the header.
+        SkippedRow widest =
+                skipped.stream()
+                        
+                        .max(Comparator.comparingInt(SkippedRow::width))
+                        .orElse(new SkippedRow(line, "", 0));
+        return new ProblemException(
+                "bad-line: line %s is neither JSON nor a CSV header with %s %s, but '%s'%s"
+                        .formatted(
+                                widest.line(),
+                                keyFields.size() == 1 ? "a column" : "the columns",
+                                quote(keyFields),
+                                widest.shown(),
+                                keyFields.getFirst().contains(",")
+                                        ? "; repeat --key-field for each column of the key"
+                                        : ""));
+    }
+
+    private static String quote(List<String> names) {
+        return "'" + String.join("' and '", names) + "'";
+    }
+
+    private static String shorten(String row) {
+        return row.substring(0, Math.min(MAX_SHOWN_CHARS, row.length()));
     }
 
     private static String peekLine(LookaheadReader text) throws IOException {
@@ -137,7 +237,7 @@ final class CsvRecordReader implements RecordReader {
             String stripped = strip(cell);
             hasSeenPadding |= !stripped.equals(cell);
             cell = stripped;
-        } else if (cells.size() == keyColumn) {
+        } else if (keyColumns.contains(cells.size())) {
             warnIfPadded(cell);
         }
         cells.add(cell);
@@ -163,7 +263,7 @@ final class CsvRecordReader implements RecordReader {
     private void warnIfPadded(String key) {
         if (!hasWarnedOfPaddedKey && !key.isBlank() && !strip(key).equals(key)) {
             hasWarnedOfPaddedKey = true;
-            System.err.println(
+            notes.accept(
                     "coterie: warning: line "
                             + line
                             + " has the key '"

@@ -1,5 +1,7 @@
 package coterie.cli.records;
 
+import java.util.function.Consumer;
+import java.util.List;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -29,15 +31,27 @@ public interface RecordReader {
      */
     long skipInvalidRecord() throws IOException;
 
+    /** Returns the name that a key field has in the records. */
+    default String fieldName(String keyField) {
+        return keyField;
+    }
+
     /**
      * Chooses the CSV reader if there is a key field and the text does not look like JSON, and
      * otherwise the JSON reader.
      *
-     * @param keyField the field that holds the key, or null for the output of {@code export}
+     * @param keyFields the fields that form the key, or none for the output of {@code export}
+     * @param notes gets the messages for the user
      */
-    static RecordReader of(LookaheadReader text, @Nullable String keyField) throws IOException {
-        return keyField == null || JsonRecordReader.looksLikeJson(text)
+    static RecordReader of(LookaheadReader text, List<String> keyFields, Consumer<String> notes)
+            throws IOException {
+        return keyFields.isEmpty() || JsonRecordReader.looksLikeJson(text)
                 ? new JsonRecordReader(text)
-                : new CsvRecordReader(text, keyField);
+                : new CsvRecordReader(text, keyFields, notes);
+    }
+
+    /** Reads JSON objects, such as the output of {@code export}. */
+    static RecordReader ofJson(LookaheadReader text) {
+        return new JsonRecordReader(text);
     }
 }

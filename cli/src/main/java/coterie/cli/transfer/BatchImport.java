@@ -1,5 +1,6 @@
 package coterie.cli.transfer;
 
+import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
@@ -31,6 +32,9 @@ final class BatchImport {
 
         void onFailure(PendingLine line, RuntimeException cause);
     }
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Write(PendingLine line, byte[] request) {}
 
     private final ImportedLine.Target target;
     private final BatchClient batches;
@@ -74,8 +78,7 @@ final class BatchImport {
 
     private void store(
             List<PendingLine> lines, Map<String, String> writeContexts, Set<Long> handled) {
-        List<PendingLine> changed = new ArrayList<>();
-        List<byte[]> writes = new ArrayList<>();
+        List<Write> writes = new ArrayList<>();
         Iterator<PendingLine> unread = lines.iterator();
         batches.read(
                 lines.stream()
@@ -100,38 +103,80 @@ final class BatchImport {
                         listener.onDone(line, false);
                     } else if (!target.isRestore() || !current.isFound()) {
                         ExportLine.ImportValue value = line.line().siblings().getFirst();
-                        changed.add(line);
-                        writes.add(
+                        byte[] request =
                                 BatchClient.encodeRequest(
                                         value.bytes() == null ? "delete" : "put",
                                         target.bucket(),
                                         key(line),
                                         current.context(),
-                                        value));
+                                        value);
+                        writes.add(new Write(line, request));
                     }
                     return true;
                 });
-        List<BatchClient.Result> results;
-        try {
-            results = batches.write(writes, target.writeHeaders());
-        } catch (ProblemException | UnreachableException e) {
-            listener.onFailure(changed.getFirst(), e);
+        if (writes.isEmpty()) {
             return;
         }
-        List<PendingLine> stored = new ArrayList<>();
-        for (int i = 0; i < results.size(); i++) {
-            BatchClient.Result result = results.get(i);
-            if (result.status() == 204 && result.context() != null) {
-                writeContexts.put(path(changed.get(i)), result.context());
-                handled.add(changed.get(i).recordIndex());
-                listener.onDone(changed.get(i), true);
-                stored.add(changed.get(i));
-            } else if (result.status() >= 500) {
-                handled.add(changed.get(i).recordIndex());
-                listener.onFailure(changed.get(i), result.problem());
-            }
+        WriteBatch batch = new WriteBatch(writes, writeContexts);
+        try {
+            var _ =
+                    target.client()
+                            .resending(
+                                    "POST",
+                                    ApiClient.BATCH_TARGET,
+                                    target.writeHeaders(),
+                                    batch::send);
+        } catch (ProblemException | UnreachableException e) {
+            batch.pending.forEach(write -> handled.add(write.line().recordIndex()));
+            listener.onFailure(batch.pending.getFirst().line(), e);
         }
-        mergeDuplicates(stored, writeContexts);
+        batch.stored.forEach(line -> handled.add(line.recordIndex()));
+        mergeDuplicates(batch.stored, writeContexts);
+    }
+
+    /**
+     * The writes of one group. A rejected write is left to a single request. But one that may have
+     * taken effect is resent in this batch, because only that cancels the earlier attempt.
+     */
+    private final class WriteBatch {
+
+        private final Map<String, String> writeContexts;
+        private final List<PendingLine> stored = new ArrayList<>();
+        private List<Write> pending;
+        private boolean hasBeenSent;
+
+        WriteBatch(List<Write> writes, Map<String, String> writeContexts) {
+            this.pending = writes;
+            this.writeContexts = writeContexts;
+        }
+
+        /** Throws unless no write is pending afterwards. */
+        boolean send(Map<String, String> headers) {
+            boolean isResend = hasBeenSent;
+            hasBeenSent = true;
+            List<BatchClient.Result> results =
+                    batches.write(pending.stream().map(Write::request).toList(), headers, isResend);
+            List<Write> failed = new ArrayList<>();
+            ProblemException failure = null;
+            for (int i = 0; i < results.size(); i++) {
+                BatchClient.Result result = results.get(i);
+                PendingLine line = pending.get(i).line();
+                if (result.status() == 204 && result.context() != null) {
+                    writeContexts.put(path(line), result.context());
+                    stored.add(line);
+                    listener.onDone(line, true);
+                } else if (result.status() >= 500 || (isResend && result.status() == 429)) {
+                    failed.add(pending.get(i));
+                    // An unknown outcome takes precedence, so that the next attempt cancels it.
+                    failure = failure == null || failure.isOverload() ? result.problem() : failure;
+                }
+            }
+            pending = failed;
+            if (failure != null) {
+                throw failure;
+            }
+            return true;
+        }
     }
 
     private void mergeDuplicates(List<PendingLine> stored, Map<String, String> writeContexts) {

@@ -2,8 +2,6 @@ package coterie.cli.transfer;
 
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
-import coterie.cli.records.LookaheadReader;
-import coterie.cli.records.RecordReader;
 import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Stores the records of one file in a bucket. */
 public final class BucketImport {
+
+    /** The number of records between the progress messages of {@link #check}. */
+    private static final int PROGRESS_RECORDS = 1_000_000;
 
     /** Called concurrently, with the outcome of each record. */
     public interface Listener {
@@ -26,6 +27,9 @@ public final class BucketImport {
          */
         void onRejected(@Nullable ImportedLine line, String reason);
 
+        /** Reports a record that was left out, because the last one of its key wins. */
+        default void onSuperseded() {}
+
         /** Reports a key in which a restore has found another value. */
         default void onKept(ImportedLine line) {
             onRejected(line, "conflict: the key has another value, which was kept");
@@ -33,11 +37,16 @@ public final class BucketImport {
     }
 
     private final ImportedLine.Target target;
-    private final @Nullable String keyField;
+    private final List<String> keyFields;
     private final boolean skipsRejectedLines;
     private final Listener listener;
     private final Outcomes outcomes = new Outcomes();
     private String file = "";
+
+    /** The result of {@link #check}, if it has run. */
+    private @Nullable RepeatedKeys repeatedKeys;
+
+
     private final AtomicReference<@Nullable LineFailure> failure = new AtomicReference<>();
 
     /**
@@ -56,19 +65,42 @@ public final class BucketImport {
     }
 
     /**
-     * @param keyField the field that holds the key, or null for the output of {@code export}
+     * @param keyFields the fields that form the key, or none for the output of {@code export}
      * @param skipsRejectedLines whether a rejected line goes to the listener instead of being a
      *     failure
      */
     public BucketImport(
             ImportedLine.Target target,
-            @Nullable String keyField,
+            List<String> keyFields,
             boolean skipsRejectedLines,
             Listener listener) {
         this.target = target;
-        this.keyField = keyField;
+        this.keyFields = keyFields;
         this.skipsRejectedLines = skipsRejectedLines;
         this.listener = listener;
+    }
+
+    /**
+     * Reads the records that {@link #storeAll} will read, and makes it leave out those that repeat a
+     * key.
+     */
+    RepeatedKeys.Conflicts check(InputStream in, RepeatedKeys keys) throws IOException {
+        try {
+            LineReader lines =
+                    new LineReader(
+                            in, keyFields, skipsRejectedLines ? _ -> {} : null, System.err::println);
+            long count = 0;
+            for (ImportedLine line = lines.next(); line != null; line = lines.next()) {
+                keys.add(line);
+                if (++count % PROGRESS_RECORDS == 0) {
+                    System.err.println("checked " + count + " so far");
+                }
+            }
+        } catch (ProblemException | CharConversionException _) {
+            // The second pass stops at the same record, and reports it.
+        }
+        repeatedKeys = keys;
+        return keys.finish();
     }
 
     /** Stores the lines up to the first failure, which {@link #requireNoFailure} then throws. */
@@ -100,14 +132,19 @@ public final class BucketImport {
             throws IOException, InterruptedException {
         long recordIndex = 0;
         try {
-            RecordReader records = RecordReader.of(new LookaheadReader(in), keyField);
+            LineReader lines =
+                    new LineReader(
+                            in,
+                            keyFields,
+                            skipsRejectedLines ? reason -> listener.onRejected(null, reason) : null,
+                            repeatedKeys == null ? System.err::println : _ -> {});
             while (failure.get() == null) {
                 recordIndex++;
-                RecordReader.InputRecord record = next(records, recordIndex);
-                if (record == null) {
+                ImportedLine line = lines.next();
+                if (line == null) {
                     return;
                 }
-                store(record, recordIndex, writers);
+                submit(line, recordIndex, writers);
             }
         } catch (ProblemException e) {
             recordFailure(recordIndex, e);
@@ -118,45 +155,22 @@ public final class BucketImport {
         }
     }
 
-    /**
-     * Returns the next record, or null at the end. With {@code --continue}, skips unparsable
-     * records.
-     */
-    private RecordReader.@Nullable InputRecord next(RecordReader records, long recordIndex)
-            throws IOException {
-        while (true) {
-            try {
-                return records.next();
-            } catch (ProblemException e) {
-                if (!skipsRejectedLines) {
-                    throw e;
-                }
-                onRejectedLine(
-                        recordIndex,
-                        null,
-                        e,
-                        "; skipped to the end of line " + records.skipInvalidRecord());
-            }
-        }
-    }
-
-    private void store(RecordReader.InputRecord record, long recordIndex, LineWriters writers)
-            throws InterruptedException {
+    private void submit(ImportedLine line, long recordIndex, LineWriters writers)
+            throws IOException, InterruptedException {
         try {
-            ImportedLine line = ImportedLine.read(record.json(), record.line(), keyField);
-            writers.add(new LineWriters.PendingLine(line, recordIndex));
+            if (repeatedKeys == null || repeatedKeys.admits(line)) {
+                writers.add(new LineWriters.PendingLine(line, recordIndex));
+            } else {
+                listener.onSuperseded();
+            }
         } catch (ProblemException e) {
-            onRejectedLine(recordIndex, null, e, "");
+            onRejectedLine(recordIndex, line, e);
         }
     }
 
-    private void onRejectedLine(
-            long recordIndex,
-            @Nullable ImportedLine line,
-            ProblemException problem,
-            String suffix) {
+    private void onRejectedLine(long recordIndex, ImportedLine line, ProblemException problem) {
         if (skipsRejectedLines && problem.isNonRetryable() && !problem.isAccessDenied()) {
-            listener.onRejected(line, problem.getMessage() + suffix);
+            listener.onRejected(line, String.valueOf(problem.getMessage()));
         } else {
             recordFailure(recordIndex, problem);
         }
@@ -210,7 +224,7 @@ public final class BucketImport {
             switch (cause) {
                 case ImportedLine.ValueKeptException _ -> listener.onKept(pending.line());
                 case ProblemException e ->
-                        onRejectedLine(pending.recordIndex(), pending.line(), e.atLine(number), "");
+                        onRejectedLine(pending.recordIndex(), pending.line(), e.atLine(number));
                 case UnreachableException e ->
                         recordFailure(
                                 pending.recordIndex(),

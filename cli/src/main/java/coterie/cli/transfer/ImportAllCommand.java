@@ -1,5 +1,6 @@
 package coterie.cli.transfer;
 
+import coterie.cli.api.Retries;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ApiClient;
@@ -62,6 +63,8 @@ public final class ImportAllCommand implements Subcommand {
 
     @Parameters(paramLabel = "DIR", description = "the directory that 'export-all' wrote")
     private Path directory = Path.of("");
+
+    private final Retries retries = new Retries(Retries.BACKOFF);
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -198,7 +201,7 @@ public final class ImportAllCommand implements Subcommand {
         }
         Map<String, String> headers = part.strong() ? quorums.timeoutHeaders() : quorums.headers();
         ImportedLine.Target target =
-                new ImportedLine.Target(api, part.space(), part.bucket(), headers, headers);
+                new ImportedLine.Target(api.withRetries(retries), part.space(), part.bucket(), headers, headers);
         try (InputStream in = Files.newInputStream(file)) {
             return new ImportCommand(skipsRejectedLines).importFrom(in, target) == 0;
         }

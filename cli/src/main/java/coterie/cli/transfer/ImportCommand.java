@@ -1,5 +1,8 @@
 package coterie.cli.transfer;
 
+import coterie.cli.api.UnreachableException;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.Retries;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -40,8 +43,7 @@ public final class ImportCommand implements Subcommand {
     private static final List<String> BUCKET_OPTIONS =
             List.of(
                     "--key-field",
-                    "--only-missing",
-                    "--strong",
+                    "--last-wins", "--work", "--only-missing", "--strong",
                     "--n",
                     "--r",
                     "--w",
@@ -69,8 +71,24 @@ public final class ImportCommand implements Subcommand {
             paramLabel = "F",
             description =
                     "the field that contains the key, such as id or _id.$oid; the whole object is"
-                            + " the value. Without this option, FILE must be the output of 'export'")
-    private @Nullable String keyField;
+                            + " the value. Repeat it to join several fields with /. Without this"
+                            + " option, FILE must be the output of 'export'")
+    private List<String> keyFields = new ArrayList<>();
+
+    @Option(
+            names = "--last-wins",
+            description =
+                    "import the last record of each key, instead of failing if a key has different"
+                            + " values")
+    private boolean lastWins;
+
+    @Option(
+            names = "--work",
+            paramLabel = "DIR",
+            description =
+                    "the directory for temporary files: the sorted keys, and a copy of standard"
+                            + " input (default: /var/tmp or Java's temporary directory)")
+    private @Nullable Path work;
 
     @Option(
             names = "--continue",
@@ -108,6 +126,7 @@ public final class ImportCommand implements Subcommand {
     private final AtomicLong unchanged = new AtomicLong();
     private final AtomicLong expired = new AtomicLong();
     private final AtomicLong kept = new AtomicLong();
+    private final AtomicLong superseded = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong progress = new AtomicLong();
 
@@ -165,8 +184,7 @@ public final class ImportCommand implements Subcommand {
         file = files.getFirst();
         ImportedLine.Target target =
                 new ImportedLine.Target(
-                        client.client(),
-                        strong.keySpace(),
+                        client.client().withRetries(new Retries(Retries.BACKOFF)), strong.keySpace(),
                         bucket,
                         consistency.headers(readQuorum),
                         consistency.headers(writeQuorum));
@@ -175,22 +193,70 @@ public final class ImportCommand implements Subcommand {
             System.err.println(
                     "coterie: warning: keys that were deleted count as missing, and come back");
         }
-        try (InputStream in = open()) {
-            int status = importFrom(in, target);
-            if (status == 0 && progress.get() == 0) {
-                System.err.println("coterie: warning: the input has no records");
+        int status = checkAndImport(target);
+        if (status == 0 && progress.get() == 0) {
+            System.err.println("coterie: warning: the input has no records");
+        }
+        return status;
+    }
+
+    /** Reads the input twice, so that a repeated key is found before anything is written. */
+    private int checkAndImport(ImportedLine.Target target) throws IOException {
+        Path directory = work == null ? ScratchFile.defaultDirectory() : work;
+        boolean isPipe = file.equals("-") || !Files.isRegularFile(Path.of(file));
+        try (InputStream in = open();
+                RereadableInput copy = new RereadableInput(directory);
+                RepeatedKeys keys = new RepeatedKeys(directory, target.space(), lastWins)) {
+            if (isPipe && lastWins && !addsOnlyMissing) {
+                // Each record replaces the previous one of its key, so the stream may be endless.
+                return importFrom(in, target);
             }
-            return status;
+            BucketImport lines = newImport(target);
+            if (isPipe) {
+                copy.copy(in);
+            }
+            RepeatedKeys.Conflicts conflicts = lines.check(isPipe ? copy.read() : in, keys);
+            if (conflicts.count() > 0 && !skipsRejectedLines) {
+                throw conflictError(conflicts);
+            }
+            try (InputStream again = isPipe ? copy.read() : open()) {
+                return store(lines, again);
+            }
         }
     }
 
-    /** Stores all lines, and returns the exit status. */
+    private ProblemException conflictError(RepeatedKeys.Conflicts conflicts) {
+        return new ProblemException(
+                conflicts.first()
+                        + "; nothing was imported\n"
+                        + (conflicts.count() == 1
+                                ? ""
+                                : conflicts.count() + " records differ from the first of their key. ")
+                        + (keyFields.isEmpty()
+                                ? ""
+                                : "If the key has more fields, add a --key-field for each. ")
+                        + "To keep the last record of each key, use --last-wins.");
+    }
+
+    /** Stores all lines without looking for repeated keys, and returns the exit status. */
     public int importFrom(InputStream in, ImportedLine.Target target) throws IOException {
-        BucketImport lines =
-                new BucketImport(target, keyField, skipsRejectedLines, new OutcomeCounter());
+        return store(newImport(target), in);
+    }
+
+    private BucketImport newImport(ImportedLine.Target target) {
+        return new BucketImport(target, keyFields, skipsRejectedLines, new OutcomeCounter());
+    }
+
+    private int store(BucketImport lines, InputStream in) throws IOException {
         lines.storeAll(in, file);
         System.err.println(summary());
-        lines.requireNoFailure();
+        try {
+            lines.requireNoFailure();
+        } catch (ProblemException e) {
+            throw e.isTransient() ? e.withSuffix(Retries.RESUME_ADVICE) : e;
+        } catch (UnreachableException e) {
+            throw new UnreachableException(e.getMessage() + Retries.RESUME_ADVICE, e);
+        }
         return rejected.get() == 0 ? 0 : 1;
     }
 
@@ -213,6 +279,11 @@ public final class ImportCommand implements Subcommand {
         }
 
         @Override
+        public void onSuperseded() {
+            superseded.incrementAndGet();
+        }
+
+        @Override
         public void onKept(ImportedLine line) {
             kept.incrementAndGet();
             progress.incrementAndGet();
@@ -230,7 +301,8 @@ public final class ImportCommand implements Subcommand {
                 + " unchanged"
                 + (expired.get() == 0 ? "" : ", " + expired.get() + " expired")
                 + (kept.get() == 0 ? "" : ", " + kept.get() + " skipped")
-                + (rejected.get() == 0 ? "" : ", " + rejected.get() + " refused");
+                + (superseded.get() == 0 ? "" : ", " + superseded.get() + " superseded")
+ + (rejected.get() == 0 ? "" : ", " + rejected.get() + " refused");
     }
 
     private InputStream open() throws IOException {

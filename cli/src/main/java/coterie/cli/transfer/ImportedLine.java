@@ -164,7 +164,7 @@ public record ImportedLine(
 
         /** Whether a read has failed on a lost key, of which no primary can still have a value. */
         boolean isLost(String path, ProblemException failure) {
-            if (!failure.replicaStates().contains(DATA_LOST)) {
+            if (!failure.isDataLost()) {
                 return false;
             }
             Map<String, String> headers = new LinkedHashMap<>(readHeaders);
@@ -231,14 +231,12 @@ public record ImportedLine(
     }
 
     /**
-     * Parses a line.
+     * Parses a line of an export.
      *
-     * @param keyField the key field of a plain JSON object, or null if lines are object documents
      * @throws ProblemException with the line number, if the line is invalid
      */
-    public static ImportedLine read(byte[] bytes, long lineNumber, @Nullable String keyField) {
-        LineParser parser = new LineParser(bytes, lineNumber);
-        return keyField == null ? parser.parseDocument() : parser.parsePlainObject(keyField);
+    public static ImportedLine read(byte[] bytes, long lineNumber) {
+        return new LineParser(bytes, lineNumber).parseDocument();
     }
 
     /**

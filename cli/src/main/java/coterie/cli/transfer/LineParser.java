@@ -1,5 +1,7 @@
 package coterie.cli.transfer;
 
+import java.util.function.Consumer;
+import java.util.ArrayList;
 import coterie.cli.api.ProblemException;
 import coterie.cli.records.ExportLine;
 import coterie.http.edge.PercentEncoding;
@@ -14,15 +16,32 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record LineParser(byte[] bytes, long lineNumber) {
 
-    ImportedLine parsePlainObject(String keyField) {
-        String key;
-        try {
-            key = ExportLine.field(bytes, keyField);
-        } catch (IOException e) {
-            throw badLine("is not JSON", e);
+    /**
+     * Joins the fields with the separator of collections. All but the last are escaped, so that
+     * different fields never form the same key, and the first names exactly one collection.
+     *
+     * @param onEscaped gets the key if escaping has changed it
+     */
+    ImportedLine parsePlainObject(List<String> keyFields, Consumer<String> onEscaped) {
+        List<String> parts = new ArrayList<>();
+        boolean isEscaped = false;
+        for (String field : keyFields) {
+            String text;
+            try {
+                text = ExportLine.field(bytes, field);
+            } catch (IOException e) {
+                throw badLine("is not JSON", e);
+            }
+            if (text == null || (text.isEmpty() && parts.isEmpty())) {
+                throw badLine("has no field '" + field + "' with a string or a number", null);
+            }
+            boolean isLast = parts.size() == keyFields.size() - 1;
+            parts.add(isLast ? text : text.replace("%", "%25").replace("/", "%2F"));
+            isEscaped |= !parts.getLast().equals(text);
         }
-        if (key == null || key.isEmpty()) {
-            throw badLine("has no field '" + keyField + "' with a string or a number", null);
+        String key = String.join("/", parts);
+        if (isEscaped) {
+            onEscaped.accept(key);
         }
         return new ImportedLine(
                 lineNumber,

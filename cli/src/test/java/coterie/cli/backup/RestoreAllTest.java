@@ -1,5 +1,6 @@
 package coterie.cli.backup;
 
+import coterie.cli.api.Retries;
 import static coterie.cli.backup.BackupManifest.Kind.ORDINARY;
 import static coterie.cli.backup.BackupManifest.Kind.STRONG;
 import static coterie.cli.backup.BackupManifest.Kind.TABLE;
@@ -588,7 +589,7 @@ class RestoreAllTest {
     @Test
     void errorsOfTheClusterAreRetriedUpToALimit() throws Exception {
         backup.file(STRONG, "retried", keys(0, 1));
-        AtomicInteger failuresLeft = new AtomicInteger(2 * ClusterRestore.MAX_ATTEMPTS - 1);
+        AtomicInteger failuresLeft = new AtomicInteger(2 * Retries.MAX_ATTEMPTS - 1);
         try (BackupStore store = BackupStore.at(backup.finish().toString());
                 InterruptingProxy proxy =
                         new InterruptingProxy(

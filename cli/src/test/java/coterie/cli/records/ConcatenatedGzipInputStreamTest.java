@@ -34,7 +34,7 @@ class ConcatenatedGzipInputStreamTest {
                         return 0;
                     }
                 };
-        RecordReader records = RecordReader.of(new LookaheadReader(pipe), null);
+        RecordReader records = RecordReader.ofJson(new LookaheadReader(pipe));
         List<String> texts = new ArrayList<>();
         for (RecordReader.InputRecord record = records.next();
                 record != null;

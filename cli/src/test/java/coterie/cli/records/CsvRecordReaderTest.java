@@ -24,7 +24,7 @@ class CsvRecordReaderTest {
     }
 
     private static List<String> rows(String text) throws IOException {
-        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), "id");
+        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), List.of("id"), _ -> {});
         List<String> rows = new ArrayList<>();
         for (RecordReader.InputRecord record = records.next();
                 record != null;
@@ -93,7 +93,7 @@ class CsvRecordReaderTest {
         assertThatThrownBy(() -> rows("id,b\n1,\"x\"y\n"))
                 .hasMessage("bad-line: line 2 continues after a closing quote (line 2, column 6)");
 
-        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), "id");
+        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), List.of("id"), _ -> {});
         assertThatThrownBy(records::next).isInstanceOf(ProblemException.class);
         assertThat(records.skipInvalidRecord()).isEqualTo(3);
         RecordReader.InputRecord record = records.next();
@@ -115,5 +115,38 @@ class CsvRecordReaderTest {
         }
         assertThat(rows("b \tid\n\t\"1\"")).containsExactly("2{\"b\":\"\",\"id\":\"1\"}");
         assertThat(rows("b,id\n x ,1")).containsExactly("2{\"b\":\" x \",\"id\":\"1\"}");
+    }
+
+    @Test
+    void theHeaderIsTheFirstRowWithTheKeyColumnInAnyCase() throws IOException {
+        for (String title :
+                List.of("Report", "Report, by id", "\"Best\" rows", "\"Open", "Report;;", " x ")) {
+            assertThat(rows(title + "\n;\nID;b\n1; 2\n"))
+                    .as(title)
+                    .containsExactly("4{\"ID\":\"1\",\"b\":\" 2\"}");
+        }
+        assertThat(rows("title\n".repeat(100) + "id\n1")).hasSize(1);
+        assertThatThrownBy(() -> rows("title\n".repeat(101) + "id\n1"))
+                .hasMessageContaining("neither JSON nor a CSV header");
+        assertThatThrownBy(() -> rows("Report\ncode,name\n1,x\n"))
+                .hasMessageContainingAll("line 2 is neither", "'code, name'");
+    }
+
+    @Test
+    void aColumnInExactCaseIsPreferredAndOthersMustBeUnambiguous() throws IOException {
+        RecordReader records =
+                RecordReader.of(new LookaheadReader(file("ID,id\n")), List.of("id"), _ -> {});
+
+        assertThat(records.fieldName("id")).isEqualTo("id");
+        assertThatThrownBy(() -> rows("ID,Id\n")).hasMessageContaining("'ID' and 'Id'");
+    }
+
+    @Test
+    void aDataRowThatHappensToContainTheKeyNameIsNoHeader() throws IOException {
+        String countries = "code,name\nHU,Hungary\nID,Indonesia\nIE,Ireland\n";
+
+        assertThatThrownBy(() -> rows(countries))
+                .hasMessageContainingAll("'code, name'", "line 3 looks like data", "exact case");
+        assertThat(rows(countries.replace("ID", "id"))).hasSize(1);
     }
 }

@@ -128,7 +128,7 @@ class RecordReaderTest {
 
     private static List<RecordReader.InputRecord> readAll(
             InputStream file, @Nullable String keyField) throws IOException {
-        RecordReader records = RecordReader.of(new LookaheadReader(file), keyField);
+        RecordReader records = RecordReader.of(new LookaheadReader(file), keyField == null ? List.of() : List.of(keyField), _ -> {});
         List<RecordReader.InputRecord> result = new ArrayList<>();
         for (RecordReader.InputRecord record = records.next();
                 record != null;
@@ -258,7 +258,7 @@ class RecordReaderTest {
                   no object,
                   {"id": 5}\
                 """;
-        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), null);
+        RecordReader records = RecordReader.ofJson(new LookaheadReader(file(text)));
         List<String> events = new ArrayList<>();
         boolean hasMore = true;
         while (hasMore) {
@@ -298,7 +298,7 @@ class RecordReaderTest {
             RecordReader records =
                     RecordReader.of(
                             new LookaheadReader(file(text), maxBytes),
-                            text.equals(rows) ? "a" : null);
+                            List.of("a"), _ -> {});
             assertThat(records.next()).isNotNull();
             long line = text.equals(rows) ? 3 : 2;
             assertThatThrownBy(records::next)

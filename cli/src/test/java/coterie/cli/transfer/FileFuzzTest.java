@@ -32,19 +32,18 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("fuzzing")
 class FileFuzzTest {
 
-    private static void fuzzImport(@Nullable String keyField, String... valid) {
+    private static void fuzzImport(List<String> keyFields, String... valid) {
         Fuzz.texts(
                 Stream.of(valid).map(text -> text.replace("'", "\"")).toList(),
                 text -> {
-                    RecordReader records =
-                            RecordReader.of(
-                                    new LookaheadReader(
-                                            new ByteArrayInputStream(text.getBytes(ISO_8859_1))),
-                                    keyField);
-                    for (RecordReader.InputRecord record = records.next();
-                            record != null;
-                            record = records.next()) {
-                        ImportedLine.read(record.json(), record.line(), keyField);
+                    LineReader lines =
+                            new LineReader(
+                                    new ByteArrayInputStream(text.getBytes(ISO_8859_1)),
+                                    keyFields,
+                                    null,
+                                    _ -> {});
+                    for (ImportedLine line = lines.next(); line != null; line = lines.next()) {
+                        assertThat(line.siblings()).isNotEmpty();
                     }
                 },
                 ProblemException.class,
@@ -53,10 +52,10 @@ class FileFuzzTest {
 
     @Test
     void importsAreReadOrRejected() {
-        fuzzImport("id", "id,name\r\n1,'a,''b'\r\n2,c\r\n", "id;n\n1;2\n");
-        fuzzImport("a.b", "[{'a':{'b':1}},\n {'a':{'b':'\\u00fc'}}]", "{'a.b':true}\n");
-        fuzzImport(
-                null,
+        fuzzImport(List.of("id", "n"), "'A title\n\nsep=;\nID;n\na/b;\n");
+ fuzzImport(List.of("id"), "id,name\r\n1,'a,''b'\r\n2,c\r\n", "id;n\n1;2\n");
+        fuzzImport(List.of("a.b"), "[{'a':{'b':1}},\n {'a':{'b':'\\u00fc'}}]", "{'a.b':true}\n");
+        fuzzImport(List.of(),
                 "{'key':'%41','siblings':[{'json':[1]},{'base64':'AA=='}, "
                         + "{'contentType':'text/plain','text':'x'},{'deleted':true}]}\n");
     }

@@ -1,5 +1,7 @@
 package coterie.cli.transfer;
 
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ApiClient;
@@ -95,7 +97,7 @@ class ImportTest {
     }
 
     @Test
-    void lastLineForSameKeyWinsWithoutSiblings() throws IOException {
+    void lastStreamedLineForSameKeyWinsWithoutSiblings() {
         byte[] weakQuorums = "{\"r\":1,\"w\":1}".getBytes(StandardCharsets.UTF_8);
         new ApiClient(cluster.urls().getFirst())
                 .request(
@@ -108,7 +110,13 @@ class ImportTest {
         for (int i = 0; i < 400; i++) {
             lines.append("{\"id\":" + i % 8 + ",\"n\":" + i + "}\n");
         }
-        assertThat(importText("again", lines.toString(), "--key-field", "id").status()).isZero();
+        InputStream before = System.in;
+        System.setIn(new ByteArrayInputStream(lines.toString().getBytes(StandardCharsets.UTF_8)));
+        try {
+            run("import", "again", "-", "--key-field=id", "--last-wins").assertSuccess();
+        } finally {
+            System.setIn(before);
+        }
         for (int key = 0; key < 8; key++) {
             assertThat(get("again", String.valueOf(key)))
                     .isEqualTo("{\"id\":" + key + ",\"n\":" + (392 + key) + "}");

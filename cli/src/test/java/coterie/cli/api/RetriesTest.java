@@ -1,0 +1,74 @@
+package coterie.cli.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.replication.shard.Backoff;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/** Tests which failures are waited out, and for how long. */
+class RetriesTest {
+
+    private final Retries retries = new Retries(new Backoff(1, 1));
+
+    private static ProblemException problem(int status, String fields) {
+        String document = "{\"type\":\"urn:coterie:problem:some\"" + fields + "}";
+        return ProblemException.of(
+                new ApiClient.ApiResponse(
+                        status, null, null, null, null, document.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private int attemptsOf(String method, RuntimeException failure) {
+        AtomicInteger attempts = new AtomicInteger();
+        assertThatThrownBy(() ->
+                        new ResentRequest(retries, method, "/v1/kv/b/k", Map.of())
+                                .run(_ -> {
+                                    attempts.incrementAndGet();
+                                    throw failure;
+                                }))
+                .isSameAs(failure);
+        return attempts.get();
+    }
+
+    @Test
+    void overloadIsNotFinalWhileOtherStepsSucceed() {
+        Retries.Attempts attempts = retries.start("");
+        for (int i = 0; i < 2 * Retries.MAX_ATTEMPTS; i++) {
+            retries.onSuccess();
+            assertThat(attempts.awaitNext(problem(429, ""))).isTrue();
+        }
+        assertThat(attempts.awaitNext(problem(429, ""))).isFalse();
+    }
+
+    @Test
+    void afterOneStepHasFailedTheOthersDoNotWait() {
+        assertThat(attemptsOf("PUT", problem(503, ""))).isEqualTo(Retries.MAX_ATTEMPTS);
+        assertThat(attemptsOf("PUT", problem(503, ""))).isOne();
+    }
+
+    @Test
+    void failuresThatWaitingCannotFixAreFinal() {
+        assertThat(attemptsOf("PUT", problem(400, ""))).isOne();
+        assertThat(attemptsOf("PUT", problem(503, ",\"upgradePending\":true"))).isOne();
+        assertThat(attemptsOf("GET", problem(503, ",\"replicas\":{\"n1\":\"data-lost\"}"))).isOne();
+    }
+
+    @Test
+    void anUnreachableNodeIsAwaitedOnlyIfItHasResponded() {
+        UnreachableException failure = new UnreachableException("refused", new IOException());
+
+        assertThat(attemptsOf("GET", failure)).isOne();
+        retries.onResponse();
+        assertThat(attemptsOf("GET", failure)).isEqualTo(Retries.MAX_ATTEMPTS);
+    }
+
+    @Test
+    void aMapUpdateWithoutARequestIdIsResentOnlyIfNothingWasDone() {
+        assertThat(attemptsOf("POST", problem(503, ""))).isOne();
+        assertThat(attemptsOf("POST", problem(429, ""))).isEqualTo(Retries.MAX_ATTEMPTS);
+    }
+}
