@@ -299,8 +299,8 @@ public final class ApiClient {
     }
 
     /**
-     * Calls {@code send} once or, {@linkplain #withRetries with retries}, again after each transient
-     * failure that it throws.
+     * Calls {@code send} once or, {@linkplain #withRetries with retries}, again after each
+     * transient failure that it throws.
      *
      * @param send gets the headers, with those that make a resend safe
      */

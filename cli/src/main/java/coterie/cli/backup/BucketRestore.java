@@ -212,7 +212,9 @@ final class BucketRestore implements RestoreTarget {
                                 addsOnlyMissing
                                         ? ImportedLine.OtherValue.KEEP
                                         : ImportedLine.OtherValue.KEEP_UNLESS_PARTIAL),
-                        List.of(), true, outcomes);
+                        List.of(),
+                        true,
+                        outcomes);
         lines.storeAll(in, file.name());
         lines.requireNoFailure();
         new LeftOut(outcomes.expired, outcomes.kept).save(saved, file);

@@ -1,7 +1,7 @@
 package coterie.cli.backup;
 
-import coterie.cli.api.Retries;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.Retries;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.replication.api.BucketProperties;
@@ -25,8 +25,6 @@ import java.util.function.LongConsumer;
 final class ClusterRestore {
 
     private static final Duration BACKFILL_POLL_PAUSE = Duration.ofMillis(500);
-
-    
 
     private final BackupStore store;
     private final BackupManifest manifest;
@@ -273,14 +271,13 @@ final class ClusterRestore {
                 if (e.isNonRetryable() || !attempts.awaitNext(e)) {
                     throw e.withSuffix(subject + Retries.RESUME_ADVICE);
                 }
-                
+
             } catch (UnreachableException e) {
                 if (!attempts.awaitNext(e)) {
-                    throw new UnreachableException(e.getMessage() + subject + Retries.RESUME_ADVICE, e);
+                    throw new UnreachableException(
+                            e.getMessage() + subject + Retries.RESUME_ADVICE, e);
                 }
-                
             }
-            
         }
     }
 }

@@ -150,7 +150,7 @@ public final class BatchClient {
             List<byte[]> requests, Map<String, String> headers, boolean isResend) {
         List<Result> results = new ArrayList<>();
         try (Lines lines = open(requests, headers, isResend)) {
- while (lines != null && results.size() < requests.size()) {
+            while (lines != null && results.size() < requests.size()) {
                 results.add(parse(lines.next()));
             }
             if (lines != null) {
@@ -165,7 +165,8 @@ public final class BatchClient {
     }
 
     /** Returns null if no request was executed. */
-    private @Nullable Lines open(List<byte[]> requests, Map<String, String> headers, boolean isResend)
+    private @Nullable Lines open(
+            List<byte[]> requests, Map<String, String> headers, boolean isResend)
             throws IOException {
         if (!isAvailable || requests.isEmpty()) {
             return null;

@@ -1,10 +1,8 @@
 package coterie.cli.records;
 
-import coterie.text.InvisibleCharacters;
-import java.util.function.Consumer;
-import java.util.Objects;
 import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.cli.api.ProblemException;
+import coterie.text.InvisibleCharacters;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,7 +10,9 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -162,7 +162,6 @@ final class CsvRecordReader implements RecordReader {
         // Below a title, the widest row is probably the header.
         SkippedRow widest =
                 skipped.stream()
-                        
                         .max(Comparator.comparingInt(SkippedRow::width))
                         .orElse(new SkippedRow(line, "", 0));
         return new ProblemException(

@@ -1,8 +1,8 @@
 package coterie.cli.records;
 
-import java.util.function.Consumer;
-import java.util.List;
 import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the records of an import file in sequence, regardless of the file's format. */

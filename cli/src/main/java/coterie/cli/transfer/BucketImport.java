@@ -46,7 +46,6 @@ public final class BucketImport {
     /** The result of {@link #check}, if it has run. */
     private @Nullable RepeatedKeys repeatedKeys;
 
-
     private final AtomicReference<@Nullable LineFailure> failure = new AtomicReference<>();
 
     /**
@@ -81,14 +80,17 @@ public final class BucketImport {
     }
 
     /**
-     * Reads the records that {@link #storeAll} will read, and makes it leave out those that repeat a
-     * key.
+     * Reads the records that {@link #storeAll} will read, and makes it leave out those that repeat
+     * a key.
      */
     RepeatedKeys.Conflicts check(InputStream in, RepeatedKeys keys) throws IOException {
         try {
             LineReader lines =
                     new LineReader(
-                            in, keyFields, skipsRejectedLines ? _ -> {} : null, System.err::println);
+                            in,
+                            keyFields,
+                            skipsRejectedLines ? _ -> {} : null,
+                            System.err::println);
             long count = 0;
             for (ImportedLine line = lines.next(); line != null; line = lines.next()) {
                 keys.add(line);

@@ -1,12 +1,12 @@
 package coterie.cli.transfer;
 
-import coterie.cli.api.Retries;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.Retries;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -201,7 +201,8 @@ public final class ImportAllCommand implements Subcommand {
         }
         Map<String, String> headers = part.strong() ? quorums.timeoutHeaders() : quorums.headers();
         ImportedLine.Target target =
-                new ImportedLine.Target(api.withRetries(retries), part.space(), part.bucket(), headers, headers);
+                new ImportedLine.Target(
+                        api.withRetries(retries), part.space(), part.bucket(), headers, headers);
         try (InputStream in = Files.newInputStream(file)) {
             return new ImportCommand(skipsRejectedLines).importFrom(in, target) == 0;
         }

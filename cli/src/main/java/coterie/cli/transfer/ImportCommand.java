@@ -1,9 +1,9 @@
 package coterie.cli.transfer;
 
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Retries;
-import coterie.cli.api.DynamoClient;
+import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.HiddenOptions;
@@ -43,7 +43,10 @@ public final class ImportCommand implements Subcommand {
     private static final List<String> BUCKET_OPTIONS =
             List.of(
                     "--key-field",
-                    "--last-wins", "--work", "--only-missing", "--strong",
+                    "--last-wins",
+                    "--work",
+                    "--only-missing",
+                    "--strong",
                     "--n",
                     "--r",
                     "--w",
@@ -184,7 +187,8 @@ public final class ImportCommand implements Subcommand {
         file = files.getFirst();
         ImportedLine.Target target =
                 new ImportedLine.Target(
-                        client.client().withRetries(new Retries(Retries.BACKOFF)), strong.keySpace(),
+                        client.client().withRetries(new Retries(Retries.BACKOFF)),
+                        strong.keySpace(),
                         bucket,
                         consistency.headers(readQuorum),
                         consistency.headers(writeQuorum));
@@ -207,8 +211,9 @@ public final class ImportCommand implements Subcommand {
         try (InputStream in = open();
                 RereadableInput copy = new RereadableInput(directory);
                 RepeatedKeys keys = new RepeatedKeys(directory, target.space(), lastWins)) {
-            if (isPipe && lastWins && !addsOnlyMissing) {
-                // Each record replaces the previous one of its key, so the stream may be endless.
+            // A stream may be endless if each record replaces the previous one of its key. With
+            // last-write-wins, a delayed attempt of the previous one could get the later timestamp.
+            if (isPipe && lastWins && !addsOnlyMissing && !target.lastWriteWins()) {
                 return importFrom(in, target);
             }
             BucketImport lines = newImport(target);
@@ -231,7 +236,8 @@ public final class ImportCommand implements Subcommand {
                         + "; nothing was imported\n"
                         + (conflicts.count() == 1
                                 ? ""
-                                : conflicts.count() + " records differ from the first of their key. ")
+                                : conflicts.count()
+                                        + " records differ from the first of their key. ")
                         + (keyFields.isEmpty()
                                 ? ""
                                 : "If the key has more fields, add a --key-field for each. ")
@@ -302,7 +308,7 @@ public final class ImportCommand implements Subcommand {
                 + (expired.get() == 0 ? "" : ", " + expired.get() + " expired")
                 + (kept.get() == 0 ? "" : ", " + kept.get() + " skipped")
                 + (superseded.get() == 0 ? "" : ", " + superseded.get() + " superseded")
- + (rejected.get() == 0 ? "" : ", " + rejected.get() + " refused");
+                + (rejected.get() == 0 ? "" : ", " + rejected.get() + " refused");
     }
 
     private InputStream open() throws IOException {

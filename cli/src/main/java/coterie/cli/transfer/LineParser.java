@@ -1,7 +1,5 @@
 package coterie.cli.transfer;
 
-import java.util.function.Consumer;
-import java.util.ArrayList;
 import coterie.cli.api.ProblemException;
 import coterie.cli.records.ExportLine;
 import coterie.http.edge.PercentEncoding;
@@ -9,7 +7,9 @@ import coterie.http.keys.EmbeddedValue;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Parses one record of an import file. */

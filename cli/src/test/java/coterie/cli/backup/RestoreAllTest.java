@@ -1,6 +1,5 @@
 package coterie.cli.backup;
 
-import coterie.cli.api.Retries;
 import static coterie.cli.backup.BackupManifest.Kind.ORDINARY;
 import static coterie.cli.backup.BackupManifest.Kind.STRONG;
 import static coterie.cli.backup.BackupManifest.Kind.TABLE;
@@ -21,6 +20,7 @@ import coterie.cli.InterruptingProxy;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.MemberClients;
+import coterie.cli.api.Retries;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.PartitionableCluster;

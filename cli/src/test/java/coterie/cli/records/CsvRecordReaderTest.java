@@ -24,7 +24,8 @@ class CsvRecordReaderTest {
     }
 
     private static List<String> rows(String text) throws IOException {
-        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), List.of("id"), _ -> {});
+        RecordReader records =
+                RecordReader.of(new LookaheadReader(file(text)), List.of("id"), _ -> {});
         List<String> rows = new ArrayList<>();
         for (RecordReader.InputRecord record = records.next();
                 record != null;
@@ -93,7 +94,8 @@ class CsvRecordReaderTest {
         assertThatThrownBy(() -> rows("id,b\n1,\"x\"y\n"))
                 .hasMessage("bad-line: line 2 continues after a closing quote (line 2, column 6)");
 
-        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), List.of("id"), _ -> {});
+        RecordReader records =
+                RecordReader.of(new LookaheadReader(file(text)), List.of("id"), _ -> {});
         assertThatThrownBy(records::next).isInstanceOf(ProblemException.class);
         assertThat(records.skipInvalidRecord()).isEqualTo(3);
         RecordReader.InputRecord record = records.next();

@@ -128,7 +128,11 @@ class RecordReaderTest {
 
     private static List<RecordReader.InputRecord> readAll(
             InputStream file, @Nullable String keyField) throws IOException {
-        RecordReader records = RecordReader.of(new LookaheadReader(file), keyField == null ? List.of() : List.of(keyField), _ -> {});
+        RecordReader records =
+                RecordReader.of(
+                        new LookaheadReader(file),
+                        keyField == null ? List.of() : List.of(keyField),
+                        _ -> {});
         List<RecordReader.InputRecord> result = new ArrayList<>();
         for (RecordReader.InputRecord record = records.next();
                 record != null;
@@ -297,8 +301,7 @@ class RecordReaderTest {
         for (String text : List.of(objects, rows)) {
             RecordReader records =
                     RecordReader.of(
-                            new LookaheadReader(file(text), maxBytes),
-                            List.of("a"), _ -> {});
+                            new LookaheadReader(file(text), maxBytes), List.of("a"), _ -> {});
             assertThat(records.next()).isNotNull();
             long line = text.equals(rows) ? 3 : 2;
             assertThatThrownBy(records::next)

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ProblemException;
 import coterie.cli.records.ConcatenatedGzipInputStream;
-import coterie.cli.records.LookaheadReader;
-import coterie.cli.records.RecordReader;
 import coterie.config.InvalidSettingException;
 import coterie.config.NodeIdentity;
 import coterie.config.SettingSources;
@@ -23,7 +21,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,9 +50,10 @@ class FileFuzzTest {
     @Test
     void importsAreReadOrRejected() {
         fuzzImport(List.of("id", "n"), "'A title\n\nsep=;\nID;n\na/b;\n");
- fuzzImport(List.of("id"), "id,name\r\n1,'a,''b'\r\n2,c\r\n", "id;n\n1;2\n");
+        fuzzImport(List.of("id"), "id,name\r\n1,'a,''b'\r\n2,c\r\n", "id;n\n1;2\n");
         fuzzImport(List.of("a.b"), "[{'a':{'b':1}},\n {'a':{'b':'\\u00fc'}}]", "{'a.b':true}\n");
-        fuzzImport(List.of(),
+        fuzzImport(
+                List.of(),
                 "{'key':'%41','siblings':[{'json':[1]},{'base64':'AA=='}, "
                         + "{'contentType':'text/plain','text':'x'},{'deleted':true}]}\n");
     }

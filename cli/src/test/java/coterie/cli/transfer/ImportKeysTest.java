@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -132,6 +133,15 @@ class ImportKeysTest {
                 .assertSuccess();
 
         assertThat(get("add" + source, "ann")).contains("four");
+    }
+
+    @Test
+    void aLastWriteWinsBucketNeverGetsASupersededRecord() throws IOException {
+        byte[] properties = "{\"conflict\":\"last-write-wins\"}".getBytes(UTF_8);
+        cluster.api(0).request("PUT", "/v1/buckets/latest", Map.of(), properties).requireSuccess();
+
+        assertThat(load(Source.STDIN, "latest", VISITS, "--key-field=user", "--last-wins").err())
+                .isEqualTo("imported 3: 3 stored, 0 unchanged, 2 superseded\n");
     }
 
     @Test

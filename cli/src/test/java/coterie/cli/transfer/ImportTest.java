@@ -1,7 +1,5 @@
 package coterie.cli.transfer;
 
-import java.io.ByteArrayInputStream;
-import java.io.InputStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ApiClient;
@@ -13,7 +11,9 @@ import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
