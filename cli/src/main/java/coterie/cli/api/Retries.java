@@ -45,6 +45,8 @@ public final class Retries {
     }
 
     /**
+     * Begins a step.
+     *
      * @param subject ends the message about each retry
      */
     public Attempts start(String subject) {

@@ -36,7 +36,7 @@ class ImportKeysTest {
     @TempDir private static Path directory;
     private static EmbeddedCluster cluster;
 
-    private enum Source {
+    enum Source {
         FILE,
         STDIN
     }

@@ -55,7 +55,7 @@ class ImportRetriesTest {
     private final String url = "http://127.0.0.1:" + proxy.getAddress().getPort();
     private final Queue<Request> delayed = new ConcurrentLinkedQueue<>();
 
-    private enum Fault {
+    enum Fault {
         OVERLOAD,
         RESPONSE_LOST,
         CONNECTION_BROKEN,
@@ -85,6 +85,8 @@ class ImportRetriesTest {
     static void startCluster() throws Exception {
         cluster = new EmbeddedCluster(directory.resolve("cluster"), 1, new SettingSources());
         node = cluster.awaitClusterId().api(0);
+        // The first request enables strong keys, which retries without pauses would not outlast.
+        cluster.run(0, "put", "--strong", "first", "k", "v").assertSuccess();
     }
 
     @AfterAll
