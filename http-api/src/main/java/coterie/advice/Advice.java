@@ -96,7 +96,8 @@ public record Advice(
             // A bucket needs no creation, so a misspelled name cannot be told from an idle bucket.
             String state =
                     hasProperties ? "looks idle:" : "is unknown or idle: it has no properties, and";
-            return "The bucket '%s' %s none of its reads was checked in the last %s minutes."
+            return ("The bucket '%s' %s none of its reads was checked in the last %s minutes with"
+                            + " its present quorum.")
                     .formatted(name, state, staleness.minutes());
         }
     }

@@ -161,6 +161,7 @@ public final class Shard {
             hintDelivery.onRingChanged();
         }
         context.trust().onMetadataChanged(before);
+        coordinator.readChecks().onMetadataChanged(before, metadata);
         corruptRecords.legacyGuard().onMetadataChanged(before);
         replicaCountRaiser.reconcile();
         missedChangeRepair.reconcile();

@@ -242,6 +242,10 @@ final class ReadCheck extends Operation<Void> {
                         !quorum.isSloppy() && r + w > n);
         shard().recordReadCheck(request, freshness);
         String name = request.key().bucket();
+        if (shard().rings().metadata().bucket(name).kind() != bucket.kind()) {
+            // The bucket's counts have restarted since the read began.
+            return;
+        }
         log.add(new ReadCheckCount.Setting(name, n, w, r, false), freshness, percent);
         for (int trialR = 1; trialR + w <= n; trialR++) {
             if (trialR != r) {

@@ -3,6 +3,7 @@ package coterie.replication.quorum;
 import coterie.replication.api.Freshness;
 import coterie.replication.api.ReadCheckCount;
 import coterie.replication.api.ReadCheckReport;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.ring.NodeId;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,16 @@ public final class ReadCheckLog {
     void add(ReadCheckCount.Setting setting, Freshness freshness, int percent) {
         ReadCheckCount.of(setting, freshness, percent)
                 .addTo(byMinute.computeIfAbsent(dropOldMinutes(), _ -> new TreeMap<>()));
+    }
+
+    /** Checks under one kind of quorum say nothing about another, so a bucket's counts restart. */
+    public void onMetadataChanged(ClusterMetadata before, ClusterMetadata after) {
+        for (Map<ReadCheckCount.Setting, ReadCheckCount> counts : byMinute.values()) {
+            counts.keySet()
+                    .removeIf(setting ->
+                            before.bucket(setting.bucket()).kind()
+                                    != after.bucket(setting.bucket()).kind());
+        }
     }
 
     void onSilent(NodeId member) {

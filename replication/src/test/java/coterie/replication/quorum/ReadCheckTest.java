@@ -182,6 +182,22 @@ class ReadCheckTest {
     }
 
     @Test
+    void countsRestartWhenTheKindOfQuorumChanges() {
+        BucketProperties sloppy = BucketProperties.DEFAULT.withKind(Quorum.Kind.SLOPPY);
+        cluster.applyMetadata(new Command.SetBucket("prices", sloppy));
+        assertThat(alternateWritesAndReads(1)).isPositive();
+        cluster.applyMetadata(new Command.SetBucket("others", sloppy));
+        assertThat(counts()).isNotEmpty();
+
+        // This read's check ends after the change.
+        cluster.setMessageFilter((to, _) -> !to.value().equals("n2"));
+        var _ = read(get(1, Quorum.Kind.SLOPPY));
+        cluster.applyMetadata(new Command.SetBucket("prices", BucketProperties.DEFAULT));
+
+        assertThat(counts()).isEmpty();
+    }
+
+    @Test
     void logForgetsOldMinutesAndSumsFurtherBucketsAsOther() {
         AtomicLong minutes = new AtomicLong(-7);
         ReadCheckLog log = new ReadCheckLog(() -> minutes.get() * 60_000_000_000L);
