@@ -202,7 +202,8 @@ class LargeClusterStatusTest {
                                         null,
                                         null))
                         .toList();
-        return new ClusterDocument("test", 1, 256, null, rows, null, List.of(), List.of(), null);
+        return new ClusterDocument(
+                "test", 1, 256, null, rows, null, List.of(), List.of(), null, null, null);
     }
 
     private SafetyAssessment assessment() {

@@ -62,6 +62,8 @@ public record ClusterRoutes(
                         progress.change(),
                         names(membership.pendingDrops().keySet()),
                         progress.transfers(),
+                        cluster.self().value(),
+                        names(membership.formerMembers()),
                         behind(membership.missedChanges()));
         exchange.sendJson(200, document);
     }
