@@ -6,7 +6,7 @@ import { stalenessCard } from "./staleness.js";
 import { loweredQuorumNotes } from "./usage.js";
 import { TRIAL_BUCKET } from "./trial.js";
 import { readKey } from "./values.js";
-import { formatCount, maxReplicaCount, formatNumber, rangeFromOne } from "./words.js";
+import { formatCount, maxReplicaCount, formatNumber, rangeFromOne, shellQuote } from "./words.js";
 
 const TRIAL_WRITES = 400;
 const TRIAL_KEYS = 20;
@@ -18,6 +18,10 @@ const REPORT_EXPIRY_WAIT_MILLIS = 600;
 function nameOf(setting) {
   return setting && `R = ${setting.r}, W = ${setting.w}`;
 }
+
+/** Addresses the command to the node that serves the page. Options precede a `--`. @param {string} command */
+const withUrl = (command) =>
+  command.replace(/(?= -- )|$/, () => ` --url ${shellQuote(new URL(".", location.href).href.slice(0, -1))}`);
 
 /** @param {Advice} advice */
 function recommendation({ recommended, comparison, notice, command, samples, samplesNeeded }) {
@@ -37,7 +41,7 @@ function recommendation({ recommended, comparison, notice, command, samples, sam
     comparison.reasons.map((reason) => h("p", {}, reason)),
     comparison.applied
       ? h("p", { class: "good" }, "The bucket already has this setting.")
-      : [h("p", {}, "To apply the recommendation:"), h("pre", {}, command)],
+      : [h("p", {}, "To apply the recommendation:"), h("pre", {}, command && withUrl(command))],
   ];
 }
 
@@ -138,7 +142,7 @@ export function advisorView() {
   const readPercentInput = h("input", { type: "number", min: 0, max: 100, step: "any", required: true, value: 50 });
   const replicaCountSelect = h("select");
   let maxReplicas = 1;
-  const adviceLoader = latestOnlyLoader(messages);
+  const adviceLoader = latestOnlyLoader(messages, headline, settingsPanel, stalenessPanel);
 
   /** @param {Event=} event */
   function loadAdvice(event) {

@@ -42,6 +42,10 @@ export function hasRole(role, bucket = "*") {
  * @param {string} path @param {{method?: string, headers?: Record<string, string>, body?: BodyInit}} request
  */
 export async function send(path, request = {}) {
+  for (const [name, value] of Object.entries(request.headers ?? {})) {
+    const [character] = /[^\t -\xff]/u.exec(value) ?? [];
+    if (character) throw new Error(`${name} cannot contain '${character}', so nothing was sent.`);
+  }
   const headers = new Headers(request.headers);
   // Proves that the request is same-origin, even if a proxy has changed the Host header.
   headers.set("Coterie-Console", "1");
@@ -82,7 +86,14 @@ export const queryString = (parameters) =>
     .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     .join("&");
 
-/** Preserves `%XX`, which stands for one byte of the key, as in key listings. @param {string} key */
+/**
+ * Returns the key that consists of exactly this text. The console keeps keys as listings give them, where `%XX` stands
+ * for `%` or for a byte that is not UTF-8.
+ * @param {string} text
+ */
+export const literalKey = (text) => text.replaceAll("%", "%25");
+
+/** @param {string} key as in a listing */
 const encodeKey = (key) => encodeURIComponent(key).replace(/%25([0-9A-Fa-f]{2})/g, "%$1");
 
 /** @param {import("./types.js").Bucket} bucket @param {string=} key */

@@ -1,12 +1,13 @@
 // The Change view: adds, replaces and removes members, and sets their weight and zone.
-/** @import {Cluster, Member, View} from "./types.js" @import {RingOperation} from "./plan.js" */
-import { sendChecked, hasRole } from "./api.js";
-import { taskHandler, card, field, h, note, options, show, table } from "./dom.js";
+/** @import {Cluster, Member, Plan, View} from "./types.js" @import {RingOperation} from "./plan.js" */
+import { hasRole } from "./api.js";
+import { card, field, h, note, options, show, table } from "./dom.js";
+import { isCutOff } from "./isolation.js";
 import { openPlanDialog } from "./plan.js";
 import { progressCard } from "./progress.js";
-import { memberLabel, memberState } from "./words.js";
+import { describeChange, memberLabel, memberState, shellQuote } from "./words.js";
 
-const memberPath = (/** @type {Member} */ member) => `v1/cluster/members/${member.id}`;
+const memberPath = (/** @type {Member[]} */ ...members) => `v1/cluster/members/${members.map(({ id }) => id).join()}`;
 const reachableStandbys = (/** @type {Cluster} */ cluster) =>
   cluster.members.filter((member) => member.state === "standby" && member.reachable);
 
@@ -27,29 +28,58 @@ function weightAndZoneOperation(member) {
   };
 }
 
-/** @param {Member} member @param {"leave" | "remove"} kind @returns {RingOperation} */
-function leaveOrRemoveOperation(member, kind) {
+const ALLOW_FEWER = "Proceed even if fewer members remain than a bucket has replicas (--allow-fewer-replicas)";
+
+/** @param {Member} member @returns {RingOperation} */
+function leaveOperation(member) {
+  const fewerCheckbox = h("input", { type: "checkbox" });
+  return {
+    title: `Let ${member.id} leave`,
+    explanation: "The member hands over its data, and its process exits. Its id cannot be reused.",
+    fields: [field(ALLOW_FEWER, fewerCheckbox)],
+    request: () => ({
+      method: "POST",
+      path: `${memberPath(member)}/leave`,
+      overrides: { allowFewerReplicas: fewerCheckbox.checked },
+    }),
+  };
+}
+
+/** @param {Member} member @param {Cluster} cluster @returns {RingOperation} */
+function removeOperation(member, cluster) {
   const fewerCheckbox = h("input", { type: "checkbox" });
   const blockedCheckbox = h("input", { type: "checkbox" });
+  const others = cluster.members
+    .filter((other) => !other.reachable && other.id !== member.id)
+    .map((other) => ({ other, checkbox: h("input", { type: "checkbox" }) }));
   return {
-    title: kind === "leave" ? `Let ${member.id} leave` : `Remove ${member.id}`,
+    title: `Remove ${member.id}`,
     explanation:
-      kind === "leave"
-        ? "The member hands over its data, and its process exits. Its id cannot be reused."
-        : "The member is removed permanently, and the others rebuild its replicas. Data that only this member stores is lost.",
+      "The member is removed permanently, and the others rebuild its replicas. Data that only removed members store is lost." +
+      (others.length > 0
+        ? " Remove all dead members together, because each would block the removal of the others."
+        : ""),
     fields: [
-      field("Proceed even if fewer members remain than a bucket has replicas (--allow-fewer-replicas)", fewerCheckbox),
-      ...(kind === "remove"
-        ? [field("Begin even if it must wait for another unreachable member (--allow-blocked)", blockedCheckbox)]
-        : []),
+      ...others.map(({ other, checkbox }) => field(`Also remove ${other.id}, which is unreachable too`, checkbox)),
+      field(ALLOW_FEWER, fewerCheckbox),
+      field("Begin even if it must wait for another unreachable member (--allow-blocked)", blockedCheckbox),
     ],
     request: () => ({
       method: "POST",
-      path: `${memberPath(member)}/${kind}`,
+      path: `${memberPath(member, ...others.filter(({ checkbox }) => checkbox.checked).map(({ other }) => other))}/remove`,
       overrides: { allowFewerReplicas: fewerCheckbox.checked, allowBlocked: blockedCheckbox.checked },
     }),
   };
 }
+
+/** @type {RingOperation} */
+const CANCEL_OPERATION = {
+  title: "Cancel the change",
+  explanation: "The previous owners keep their partitions.",
+  action: "Undo the change",
+  fields: [],
+  request: () => ({ method: "POST", path: "v1/cluster/cancel" }),
+};
 
 /** @param {Member} member @param {Cluster} cluster @returns {RingOperation} */
 function replaceOperation(member, cluster) {
@@ -57,9 +87,8 @@ function replaceOperation(member, cluster) {
   const forceCheckbox = h("input", { type: "checkbox" });
   return {
     title: `Replace ${member.id}`,
-    explanation: member.reachable
-      ? "The member hands over its partitions to a standby, and its process exits."
-      : "A standby copies the partitions from the other replicas. Data that only this member stores is lost.",
+    explanation:
+      "A standby takes over the partitions. A running member hands them over, and those of a dead one are copied from the other replicas.",
     fields: [
       field("Standby that takes over", standbySelect),
       ...(member.reachable
@@ -75,30 +104,34 @@ function replaceOperation(member, cluster) {
   };
 }
 
-/** Quotes the text, if necessary, so that a shell reads it as one argument. @param {string} text */
-const shellQuote = (text) => (/^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
-
 /** @param {?string} address */
 const portOf = (address) => Number(address?.split(":").at(-1));
 
-/** @param {Cluster} cluster @param {() => Cluster} currentCluster */
-function joinCard(cluster, currentCluster) {
+/** @param {() => Cluster} currentCluster */
+function joinCard(currentCluster) {
   const contactAddress = () =>
     currentCluster().members.find((member) => member.reachable && member.peer)?.peer ?? "HOST:PORT";
-  const isLocal = contactAddress().startsWith("127.");
-  // On one machine each node needs ports of its own.
-  const suggestPort = (/** @type {"http" | "peer"} */ kind) =>
-    Math.max(...cluster.members.map((member) => portOf(member[kind]) || 0)) + Number(isLocal);
-  const nextNodeNumber = Math.max(0, ...cluster.members.map((member) => Number(/\d*$/.exec(member.id)?.[0]))) + 1;
-  const id = h("input", { value: `n${nextNodeNumber}` });
-  const http = h("input", { value: `${isLocal ? "127.0.0.1" : "HOST"}:${suggestPort("http")}` });
-  const peer = h("input", { value: `${isLocal ? "127.0.0.1" : "HOST"}:${suggestPort("peer")}` });
+  const [id, http, peer] = [h("input"), h("input"), h("input")];
   const zone = h("input", { value: "default" });
   const standby = h("input", { type: "checkbox", checked: true });
   const command = h("pre", { class: "command", tabindex: 0 });
   const copyStatus = h("span", { role: "status" });
 
+  /** A default value does not replace what the user has typed. */
+  function suggestValues() {
+    const { members, formerMembers } = currentCluster();
+    const isLocal = contactAddress().startsWith("127.");
+    // On one machine each node needs ports of its own.
+    const suggestAddress = (/** @type {"http" | "peer"} */ kind) =>
+      `${isLocal ? "127.0.0.1" : "HOST"}:${Math.max(...members.map((member) => portOf(member[kind]) || 0)) + Number(isLocal)}`;
+    const usedIds = [...members.map((member) => member.id), ...formerMembers];
+    id.defaultValue = `n${Math.max(0, ...usedIds.map((usedId) => Number(/\d*$/.exec(usedId)?.[0]))) + 1}`;
+    http.defaultValue = suggestAddress("http");
+    peer.defaultValue = suggestAddress("peer");
+  }
+
   function update() {
+    suggestValues();
     const flags = {
       id: id.value,
       data: `data/${id.value}`,
@@ -150,19 +183,26 @@ function joinCard(cluster, currentCluster) {
   };
 }
 
+/** Returns why this page can request no change, or "". @param {import("./types.js").State} state */
+function findObstacle({ cluster, isCurrent }) {
+  if (!hasRole("admin")) return "Changes require the admin role.";
+  if (!isCurrent) return `${cluster.self} gives no report, so make changes through another member.`;
+  return isCutOff(cluster) ? `${cluster.self} is cut off, and a change needs most voters.` : "";
+}
+
 /** @param {() => Promise<void>} poll @returns {View} */
 export function changeView(poll) {
-  const messages = h("div", { role: "alert" });
+  const outcomePanel = h("div", { role: "status" });
   const progressPanel = h("div");
-  const membersPanel = h("div", { class: "member-actions" });
-  const onCancel = taskHandler(messages, () =>
-    sendChecked("v1/cluster/cancel", { method: "POST" }).then(onChangeAccepted),
-  );
+  const membersPanel = h("div", { class: "member-actions reflow" });
+  const onCancel = () => openPlanDialog(CANCEL_OPERATION, onChangeAccepted);
+  const joinPanel = joinCard(() => cluster);
   const cancelButton = h("button", { onclick: onCancel }, "Cancel the change");
   const columns = h(
     "div",
     { class: "columns aside" },
-    h("div", { class: "stack" }, membersPanel, messages, progressPanel),
+    joinPanel.element,
+    h("div", { class: "stack" }, membersPanel, outcomePanel, progressPanel),
   );
   /**
    * Each member keeps its row until the view is reopened, or a click could reach another member's button.
@@ -171,10 +211,17 @@ export function changeView(poll) {
   const listedMembers = new Map();
   /** @type {Cluster} */
   let cluster;
-  /** @type {ReturnType<typeof joinCard> | undefined} */
-  let joinPanel;
+  /** Why no change can be requested, or "". */
+  let obstacle = "";
+  /**
+   * The latest change that this page has begun or seen, with an epoch in which it was in progress.
+   * @type {Pick<Plan, "epoch" | "change" | "cancelled"> | undefined}
+   */
+  let latestChange;
 
-  function onChangeAccepted() {
+  /** A change may end before a poll has shown it. @param {Plan} plan */
+  function onChangeAccepted(plan) {
+    latestChange = plan;
     document.querySelector("h1")?.focus();
     poll();
   }
@@ -191,7 +238,7 @@ export function changeView(poll) {
         {
           "data-key": text,
           "aria-label": `${text} ${member.id}`,
-          disabled: !isApplicable || !cluster.members.includes(member) || !hasRole("admin") || !!cluster.change,
+          disabled: !isApplicable || !cluster.members.includes(member) || !!obstacle || !!cluster.change,
           onclick: () => openPlanDialog(createOperation(), onChangeAccepted),
         },
         text,
@@ -204,8 +251,8 @@ export function changeView(poll) {
         member.partitions > 0 && reachableStandbys(cluster).length > 0,
       ),
       member.reachable
-        ? button("Leave", () => leaveOrRemoveOperation(member, "leave"))
-        : button("Remove", () => leaveOrRemoveOperation(member, "remove")),
+        ? button("Leave", () => leaveOperation(member))
+        : button("Remove", () => removeOperation(member, cluster)),
     ];
   }
 
@@ -224,9 +271,8 @@ export function changeView(poll) {
         "Members",
         table("Members", ["Member", "State", "Zone", "Weight", "Partitions", "Actions"], rows),
         note(
-          hasRole("admin")
-            ? "You see the plan before anything changes. One change runs at a time, and Replace needs a standby."
-            : "Changes require the admin role.",
+          obstacle ||
+            "You see the plan before anything changes. One change runs at a time, and Replace needs a standby.",
         ),
       ),
     );
@@ -240,10 +286,20 @@ export function changeView(poll) {
     },
     update(state) {
       cluster = state.cluster;
-      joinPanel ??= joinCard(cluster, () => cluster);
-      if (!joinPanel.element.isConnected) columns.prepend(joinPanel.element);
+      obstacle = findObstacle(state);
+      if (cluster.change && cluster.epoch >= (latestChange?.epoch ?? 0))
+        latestChange = { epoch: cluster.epoch, change: cluster.change, cancelled: cluster.change.cancelled };
+      const ended = !cluster.change && latestChange && cluster.epoch >= latestChange.epoch ? latestChange : null;
+      show(
+        outcomePanel,
+        ended?.change &&
+          card(
+            `${ended.cancelled ? "Undone" : "Ended"}: ${describeChange(ended.change)}`,
+            note("No change is in progress."),
+          ),
+      );
       joinPanel.update();
-      cancelButton.disabled = !hasRole("admin") || !cluster.change || cluster.change.cancelled;
+      cancelButton.disabled = !!obstacle || !cluster.change || cluster.change.cancelled;
       show(progressPanel, cluster.change && progressCard(cluster.change));
       renderMembers();
     },

@@ -97,19 +97,21 @@ export const field = (label, control) =>
 export const options = (values) => values.map((value) => h("option", { "data-key": value }, value));
 
 /**
- * Creates a table whose first column holds the row headers.
- * @param {string} name @param {string[]} headers @param {Content[][]} rows
+ * Creates a row whose first cell is its header. A narrow screen can show each cell with its label.
+ * @param {string[]} headers @param {Content[]} cells
  */
+export function tableRow(headers, [firstCell, ...otherCells]) {
+  const rowHeader = h("th", { scope: "row" }, firstCell);
+  return h(
+    "tr",
+    { "data-key": rowHeader.textContent },
+    rowHeader,
+    otherCells.map((cell, index) => h("td", { "data-label": headers[index + 1] }, cell)),
+  );
+}
+
+/** @param {string} name @param {string[]} headers @param {Content[][]} rows */
 export function table(name, headers, rows) {
-  const row = (/** @type {Content[]} */ [firstCell, ...otherCells]) => {
-    const rowHeader = h("th", { scope: "row" }, firstCell);
-    return h(
-      "tr",
-      { "data-key": rowHeader.textContent },
-      rowHeader,
-      otherCells.map((cell) => h("td", {}, cell)),
-    );
-  };
   return h(
     "div",
     { class: "scroll", tabindex: 0, role: "group", "aria-label": name },
@@ -125,42 +127,80 @@ export function table(name, headers, rows) {
           headers.map((text) => h("th", { scope: "col" }, text)),
         ),
       ),
-      h("tbody", {}, rows.map(row)),
+      h(
+        "tbody",
+        {},
+        rows.map((cells) => tableRow(headers, cells)),
+      ),
     ),
   );
 }
 
 /** @param {unknown} failure */
-export const errorMessage = (failure) =>
-  h("p", { class: "problem" }, failure instanceof Error ? failure.message : String(failure));
+export const messageOf = (failure) => (failure instanceof Error ? failure.message : String(failure));
+
+/** @param {unknown} failure */
+export const errorMessage = (failure) => h("p", { class: "problem" }, messageOf(failure));
 
 /**
- * Wraps a task in an event handler that shows failures in `errorPanel`. Events are ignored while the task runs, so that
- * a double click does not write twice.
+ * Ignores clicks on busy buttons, and the rest of a double click or a held key. Those would act on whatever the first
+ * one has put in its place. A button that may be pressed in quick succession has `data-repeatable`.
+ */
+export function ignoreUnintendedPresses() {
+  const ignore = (/** @type {Event} */ event) => (event.preventDefault(), event.stopPropagation());
+  /** @param {Event} event @param {string} selector */
+  const isOn = ({ target }, selector) => target instanceof Element && target.matches(selector);
+  addEventListener(
+    "click",
+    (event) =>
+      isOn(event, event.detail > 1 ? "button:not([data-repeatable])" : "[aria-disabled=true]") && ignore(event),
+    true,
+  );
+  addEventListener(
+    "keydown",
+    (event) => event.repeat && event.key === "Enter" && !isOn(event, "textarea, [data-repeatable]") && ignore(event),
+    true,
+  );
+}
+
+const busyScopes = new WeakSet();
+
+/**
+ * Runs one task at a time in `scope`, which is a button or contains buttons. They are shown as busy meanwhile.
+ * @param {Element} scope @param {Element} errorPanel where a failure is shown @param {() => Promise<unknown>} task
+ */
+export async function runTask(scope, errorPanel, task) {
+  if (busyScopes.has(scope)) return;
+  // Unlike `disabled`, this keeps the focus on the button.
+  const buttons = scope.matches("button") ? [scope] : [...scope.querySelectorAll("button")];
+  buttons.forEach((button) => (button.ariaDisabled = "true"));
+  busyScopes.add(scope);
+  show(errorPanel);
+  try {
+    await task();
+  } catch (failure) {
+    show(errorPanel, errorMessage(failure));
+  } finally {
+    busyScopes.delete(scope);
+    buttons.forEach((button) => (button.ariaDisabled = null));
+  }
+}
+
+/**
+ * Returns a handler that runs the task for a button or a form.
  * @param {Element} errorPanel @param {() => Promise<unknown>} task
  */
-export function taskHandler(errorPanel, task) {
-  let isRunning = false;
-  return async (/** @type {Event | undefined} */ event = undefined) => {
-    event?.preventDefault();
-    if (isRunning) return;
-    isRunning = true;
-    show(errorPanel);
-    try {
-      await task();
-    } catch (failure) {
-      show(errorPanel, errorMessage(failure));
-    } finally {
-      isRunning = false;
-    }
-  };
-}
+export const taskHandler = (errorPanel, task) => (/** @type {Event} */ event) => {
+  event.preventDefault();
+  runTask(/** @type {Element} */ (event.currentTarget), errorPanel, task);
+};
 
 /**
  * Returns a loader that delivers only the result of its most recent request, even if responses arrive out of order.
  * @param {Element} errorPanel
+ * @param {Element[]} resultPanels are emptied by a failure, so that an earlier result cannot pass for the current one
  */
-export function latestOnlyLoader(errorPanel) {
+export function latestOnlyLoader(errorPanel, ...resultPanels) {
   let latestRequestId = 0;
   /** @template T @param {() => Promise<T>} load @param {(result: T) => void} onLoaded */
   return async (load, onLoaded) => {
@@ -171,7 +211,9 @@ export function latestOnlyLoader(errorPanel) {
       show(errorPanel);
       onLoaded(result);
     } catch (failure) {
-      if (requestId === latestRequestId) show(errorPanel, errorMessage(failure));
+      if (requestId !== latestRequestId) return;
+      resultPanels.forEach((panel) => show(panel));
+      show(errorPanel, errorMessage(failure));
     }
   };
 }

@@ -1,14 +1,15 @@
 // The editor for one key: shows its value or its siblings side by side, with a form to overwrite them.
 /** @import {Bucket} from "./types.js" @import {KeyState, Value} from "./values.js" */
 import { Problem, hasRole } from "./api.js";
-import { taskHandler, card, field, h, note, show } from "./dom.js";
-import { MAP_TYPE, mapForm } from "./map.js";
-import { valueFromText, readKey, writeKey } from "./values.js";
-import { formatBytes, formatCount } from "./words.js";
+import { card, field, h, messageOf, note, runTask, show } from "./dom.js";
+import { MAP_TYPE, isJson, mapForm } from "./map.js";
+import { haveSameBytes, valueFromText, versionOf, readKey, writeKey } from "./values.js";
+import { formatBytes, formatCount, formatKey } from "./words.js";
 
 const SHOWN_CHARACTERS = 20_000;
 const SHOWN_BYTES = 256;
 const MAX_INDENTATION = 20;
+const JSON_TYPE = /[/+]json\s*(;|$)/i;
 const PARTIAL_WARNING = "Earlier values may remain, because too few primaries were read. ";
 
 /**
@@ -17,11 +18,7 @@ const PARTIAL_WARNING = "Earlier values may remain, because too few primaries we
  */
 function formatJson(text) {
   const preview = text.slice(0, SHOWN_CHARACTERS);
-  try {
-    JSON.parse(text);
-  } catch {
-    return preview;
-  }
+  if (!isJson(text)) return preview;
   let depth = 0;
   const newLine = () => `\n${"  ".repeat(Math.min(depth, MAX_INDENTATION))}`;
   return preview.replace(/"(?:\\.|[^"\\])*"?|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g, (token) => {
@@ -36,7 +33,7 @@ function formatJson(text) {
 function valuePreview({ bytes, text, type }) {
   if (!bytes) return note("This sibling is a tombstone: the key was deleted.");
   const preview =
-    (text && /[/+]json\b/i.test(type) ? formatJson(text) : text?.slice(0, SHOWN_CHARACTERS)) ??
+    (text && JSON_TYPE.test(type) ? formatJson(text) : text?.slice(0, SHOWN_CHARACTERS)) ??
     Array.from(bytes.subarray(0, SHOWN_BYTES), (byte) => byte.toString(16).padStart(2, "0")).join(" ");
   const isTruncated = text === null ? bytes.length > SHOWN_BYTES : text.length > SHOWN_CHARACTERS;
   return [
@@ -61,7 +58,7 @@ function describeKeyState(bucket, { values, version }) {
 
 /**
  * @param {Bucket} bucket @param {string} key @param {KeyState} initialState
- * @param {() => void} onChanged called after each successful write
+ * @param {(keyState: KeyState) => void} onChanged called after each successful write
  */
 export function keyEditor(bucket, key, initialState, onChanged) {
   const messages = h("div", { role: "alert" });
@@ -73,34 +70,15 @@ export function keyEditor(bucket, key, initialState, onChanged) {
   const textArea = h("textarea", { rows: 6, dir: "auto", spellcheck: "false" });
   const disabled = !hasRole("write", bucket.name);
   let keyState = initialState;
-  /** @type {?Value} */
-  let pendingValue = null;
+  /** Whether another client's change has appeared since the user began, so that the next write must ask. */
+  let hasForeignChange = false;
   /**
    * The value loaded into the form, and the contents of the fields before the user edited them.
    * @type {{value?: Value, type: string, text: string}}
    */
   let initialForm;
-  const title = h("bdi", { tabindex: -1 }, key);
-
-  const writePendingValue = taskHandler(messages, async () => {
-    let status = pendingValue?.bytes ? "Written. " : "Deleted. ";
-    try {
-      const response = await writeKey(bucket, key, keyState, pendingValue, ttlInput.value.trim());
-      const { headers } = response;
-      if (keyState.isPartial || headers.has("Coterie-Partial") || headers.has("Coterie-Partial-Read")) {
-        status += PARTIAL_WARNING;
-        show(statusLine, status); // the next read may fail
-      }
-    } catch (failure) {
-      if (!(failure instanceof Problem && failure.status === 412)) throw failure;
-      render(await readKey(bucket, key), "");
-      throw new Error("Another client changed the key, so nothing was written. Its current value is shown above.");
-    }
-    onChanged();
-    render(await readKey(bucket, key), status);
-    resetForm();
-    if (document.activeElement === document.body) title.focus();
-  });
+  const keyName = formatKey(key);
+  const title = h("bdi", { tabindex: -1 }, keyName);
 
   const plainValueFields = h(
     "div",
@@ -111,37 +89,95 @@ export function keyEditor(bucket, key, initialState, onChanged) {
   const mapPanel = h(
     "div",
     {},
-    mapForm(bucket, key, messages, async (isPartial) => {
-      onChanged();
-      render(await readKey(bucket, key), "Updated. " + (isPartial ? PARTIAL_WARNING : ""));
-    }),
+    mapForm(bucket, key, (sendUpdate) =>
+      run(async () => {
+        const { headers } = await sendUpdate();
+        await showResult("Updated. " + (headers.has("Coterie-Partial") ? PARTIAL_WARNING : ""), keyState);
+      }),
+    ),
   );
   const hasMap = () => !bucket.strong && keyState.values.some((value) => value.type === MAP_TYPE);
+  const isFormEdited = () => initialForm.type !== typeInput.value || initialForm.text !== textArea.value;
+  const formContents = () => JSON.stringify([typeInput.value, textArea.value, ttlInput.value]);
 
-  /** @param {?Value} value */
-  function writeValue(value) {
-    if (value?.recoded && !confirm("This text is in another charset. Write it as UTF-8?")) return;
-    pendingValue = value;
-    writePendingValue();
+  /** The outcome of the previous task must not pass for that of this one. @param {() => Promise<unknown>} task */
+  const run = (task) =>
+    runTask(element, messages, () => {
+      show(statusLine, describeKeyState(bucket, keyState));
+      return task();
+    });
+
+  /** Reads the key again, and notes whether it differs from what the user expects. @param {KeyState} expected */
+  async function reread(expected, statusPrefix = "") {
+    const current = await readKey(bucket, key);
+    const isExpected = (/** @type {Value} */ value) =>
+      value.type === MAP_TYPE || [...expected.values, ...keyState.values].some((known) => haveSameBytes(known, value));
+    hasForeignChange ||= !current.values.every(isExpected);
+    render(current, statusPrefix);
   }
+
+  /** @param {string} status of a successful write @param {KeyState} written what that write alone would leave */
+  async function showResult(status, written) {
+    try {
+      await reread(written, status);
+    } catch (failure) {
+      render(written, status);
+      throw new Error(`The key could not be read again, so its state may differ from this. ${messageOf(failure)}`);
+    } finally {
+      onChanged(keyState);
+    }
+  }
+
+  /** @param {?Value} value null deletes the key */
+  async function write(value) {
+    const submittedForm = formContents();
+    const { headers } = await writeKey(bucket, key, keyState, value, ttlInput.value.trim()).catch(async (failure) => {
+      if (!(failure instanceof Problem && failure.status === 412)) throw failure;
+      hasForeignChange = true;
+      const remark = await reread(keyState).then(() => "Its current state is shown above.", messageOf);
+      throw new Error(`Another client changed the key, or it has expired, so nothing was written. ${remark}`);
+    });
+    hasForeignChange = false;
+    const isPartial = keyState.isPartial || headers.has("Coterie-Partial") || headers.has("Coterie-Partial-Read");
+    const expiresAt = headers.get("Coterie-Expires") ?? undefined;
+    try {
+      await showResult((value?.bytes ? "Written. " : "Deleted. ") + (isPartial ? PARTIAL_WARNING : ""), {
+        values: value?.bytes ? [{ ...value, writtenAt: undefined, expiresAt }] : [],
+        context: headers.get("Coterie-Context"),
+        version: value?.bytes ? versionOf(headers) : null,
+      });
+    } finally {
+      if (formContents() === submittedForm) resetForm();
+      else statusLine.append(" Your later edits are not written yet.");
+      if (document.activeElement === document.body) title.focus();
+    }
+  }
+
+  /** Writes once the user has confirmed all doubts. @param {?Value} value @param {(string | false)[]} doubts */
+  const confirmAndWrite = (value, ...doubts) =>
+    run(async () => {
+      const questions = [
+        hasForeignChange && `${keyName} has changed since you opened it. Replace what is shown now?`,
+        value?.recoded && "This text is in another charset. Write it as UTF-8?",
+        ...doubts,
+      ].filter(Boolean);
+      if (questions.length === 0 || confirm(questions.join("\n\n"))) await write(value);
+    });
 
   /** @param {SubmitEvent} event */
   function onSubmit(event) {
     event.preventDefault();
-    if (
-      textArea.value === "" &&
-      keyState.values.length > 0 &&
-      !confirm(`Replace the value of ${key} with an empty value?`)
-    )
-      return;
+    const text = textArea.value;
+    const emptiness =
+      text === "" && keyState.values.length > 0 && `Replace the value of ${keyName} with an empty value?`;
     // A text area converts line endings to LF, so write the original bytes if the user edited nothing.
-    if (initialForm.value && initialForm.type === typeInput.value && initialForm.text === textArea.value)
-      return writeValue(initialForm.value);
+    if (initialForm.value?.bytes && !isFormEdited()) return confirmAndWrite(initialForm.value, emptiness);
     const lineEnd = initialForm.value?.text?.includes("\r\n") ? "\r\n" : "\n";
-    writeValue({
-      ...valueFromText(typeInput.value, textArea.value.replaceAll("\n", lineEnd)),
-      recoded: initialForm.value?.recoded,
-    });
+    return confirmAndWrite(
+      { ...valueFromText(typeInput.value, text.replaceAll("\n", lineEnd)), recoded: initialForm.value?.recoded },
+      emptiness,
+      JSON_TYPE.test(typeInput.value) && !isJson(text) && `This is not valid JSON. Write it as ${typeInput.value}?`,
+    );
   }
 
   /** @param {Value=} source */
@@ -164,6 +200,9 @@ export function keyEditor(bucket, key, initialState, onChanged) {
   function siblingTile(value, index) {
     const name = `sibling ${index + 1}`;
     const hasSiblings = keyState.values.length > 1;
+    const question = value.bytes
+      ? `Keep ${name}, and discard ${formatCount(keyState.values.length - 1, "other")}?`
+      : `Delete ${keyName}? This sibling is a tombstone.`;
     return h(
       "div",
       { class: "sibling", "data-key": value.dot },
@@ -186,7 +225,7 @@ export function keyEditor(bucket, key, initialState, onChanged) {
           { class: "row" },
           h(
             "button",
-            { disabled, "aria-label": `Keep only this, ${name}`, onclick: () => writeValue(value) },
+            { disabled, "aria-label": `Keep only this, ${name}`, onclick: () => confirmAndWrite(value, question) },
             "Keep only this",
           ),
           value.text !== null &&
@@ -213,16 +252,15 @@ export function keyEditor(bucket, key, initialState, onChanged) {
       keyState.values.length > 0 &&
         h(
           "button",
-          { type: "button", class: "danger", disabled, onclick: () => confirm(`Delete ${key}?`) && writeValue(null) },
+          { type: "button", class: "danger", disabled, onclick: () => confirmAndWrite(null, `Delete ${keyName}?`) },
           "Delete",
         ),
       disabled && h("span", { class: "quiet" }, `Writing requires the role write:${bucket.name}.`),
     );
   }
 
-  render(initialState, "");
-  resetForm();
-  return card(
+  /** @type {HTMLElement} */
+  const element = card(
     title,
     statusLine,
     valuesPanel,
@@ -230,4 +268,12 @@ export function keyEditor(bucket, key, initialState, onChanged) {
     mapPanel,
     messages,
   );
+  render(initialState, "");
+  resetForm();
+  return {
+    element,
+    hasDraft: () => isFormEdited() || ttlInput.value !== "",
+    /** Shows the key's current state, and keeps the form. */
+    refresh: () => run(() => reread(keyState)),
+  };
 }

@@ -2,7 +2,7 @@
 /** @import {LoadCounters, Load, ClusterUsage, View} from "./types.js" */
 import { fetchJson } from "./api.js";
 import { card, h, latestOnlyLoader, note, show, svg, table } from "./dom.js";
-import { bucketsCard, hotKeysCard, repeatsAReport } from "./usage.js";
+import { bucketsCard, callersCard, hotKeysCard, repeatsAReport } from "./usage.js";
 import { memberColour, formatDuration, memberLabel, formatNumber, compareNames } from "./words.js";
 
 const HISTORY_MILLIS = 300_000;
@@ -60,8 +60,9 @@ function ratesBetween(previous, current) {
   };
 }
 
-/** Called after every poll, even while another view is visible. @param {Load} load */
-export function recordLoad(load) {
+/** Called after every poll, even while another view is visible. @param {?Load} report null if there is none */
+export function recordLoad(report) {
+  const load = report ?? { nodes: [...historyByNode.keys()].map((id) => ({ id, state: "unknown", load: null })) };
   for (const id of historyByNode.keys()) if (!load.nodes.some((node) => node.id === id)) historyByNode.delete(id);
   for (const { id, state, load: counts } of load.nodes) {
     const { counts: previous = null, rates = [] } = historyByNode.get(id) ?? {};
@@ -135,10 +136,10 @@ function chart(title, metric) {
 
 /** @returns {View} */
 export function loadView() {
-  const nodesPanel = h("div", { class: "stack load" });
+  const nodesPanel = h("div", { class: "stack load reflow" });
   const usageErrors = h("div");
-  const usagePanel = h("div", { class: "stack load" });
-  const usageLoader = latestOnlyLoader(usageErrors);
+  const usagePanel = h("div", { class: "stack load reflow" });
+  const usageLoader = latestOnlyLoader(usageErrors, usagePanel);
   /** @type {?ClusterUsage} */
   let earlierUsage = null;
   const COLUMNS = /** @type {const} */ (["reads", "writes", "p50", "p99", "failures", "overloaded", "cpuPercent"]);
@@ -152,7 +153,7 @@ export function loadView() {
         () => fetchJson("v1/cluster/usage"),
         (/** @type {ClusterUsage} */ usage) => {
           if (repeatsAReport(earlierUsage, usage)) return;
-          show(usagePanel, bucketsCard(earlierUsage, usage), hotKeysCard(usage));
+          show(usagePanel, bucketsCard(earlierUsage, usage), callersCard(earlierUsage, usage), hotKeysCard(usage));
           earlierUsage = usage;
         },
       );

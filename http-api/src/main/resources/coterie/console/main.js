@@ -1,9 +1,10 @@
 // The entry point: handles sign-in, polls the cluster while the tab is visible, and shows one view at a time.
-/** @import {State, View} from "./types.js" */
+/** @import {Load, Safety, State, Storage, View} from "./types.js" */
 import { advisorView } from "./advisor.js";
 import { Problem, caller, hasToken, loadCaller, fetchJson, storeToken } from "./api.js";
 import { changeView } from "./change.js";
-import { taskHandler, card, field, h, note, errorMessage, show } from "./dom.js";
+import { taskHandler, card, field, h, ignoreUnintendedPresses, messageOf, note, errorMessage, show } from "./dom.js";
+import { consoleLinks, cutOffHeadline, isCutOff } from "./isolation.js";
 import { keysView } from "./keys.js";
 import { loadView, recordLoad } from "./load.js";
 import { protocolsView } from "./protocols.js";
@@ -18,9 +19,12 @@ const POLL_MILLIS = 2_000;
 /** A larger ring is polled less often, so that the polling load on a node does not grow with the ring. */
 const POLL_MILLIS_PER_PARTITION = 4;
 
+/** A node waits 3 s for the members' reports. One that takes longer is shown after a later poll. */
+const REPORTS_WAIT_MILLIS = 3_500;
+
 /**
  * @typedef {{id: string, link: string, title: string, createView: (poll: () => Promise<void>) => View,
- *   view?: View}} Page
+ *   view?: View, lastHash?: string}} Page
  */
 
 /** @type {[Page, ...Page[]]} */
@@ -37,7 +41,35 @@ const PAGES = [
 ];
 
 const findElement = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-const currentPage = () => PAGES.find((page) => `#${page.id}` === location.hash.split("?")[0]) ?? PAGES[0];
+const pageOf = (/** @type {string} */ hash) => PAGES.find((page) => `#${page.id}` === hash.split("?")[0]) ?? PAGES[0];
+const currentPage = () => pageOf(location.hash);
+
+/** A report on all members. Each is read on its own, so that a failing or slow one hides no other. @template T */
+class Report {
+  /** @type {?T} */
+  value = null;
+  failure = "";
+  /** @type {?Promise<unknown>} */
+  #request = null;
+
+  /** @param {string} name */
+  constructor(name) {
+    this.name = name;
+  }
+
+  refresh() {
+    return (this.#request ??= fetchJson(`v1/cluster/${this.name}`)
+      .then(
+        (value) => Object.assign(this, { value, failure: "" }),
+        (failure) =>
+          Object.assign(this, { value: null, failure: `The ${this.name} report has failed. ${messageOf(failure)}` }),
+      )
+      .finally(() => (this.#request = null)));
+  }
+}
+
+/** @type {[Report<Safety>, Report<Load>, Report<Storage>]} */
+const reports = [new Report("safety"), new Report("load"), new Report("storage")];
 
 /** @type {State | undefined} */
 let state;
@@ -54,7 +86,11 @@ function openCurrentPage() {
   const activePage = currentPage();
   show(
     findElement("nav"),
-    PAGES.map((page) => h("a", { href: `#${page.id}`, "aria-current": page === activePage && "page" }, page.link)),
+    PAGES.map((page) =>
+      page === activePage
+        ? h("a", { href: `#${page.id}`, "aria-current": "page" }, page.link)
+        : h("a", { href: page.lastHash ?? `#${page.id}` }, page.link),
+    ),
   );
   document.title = `${activePage.title} · Coterie`;
   if (needsToken) return;
@@ -82,44 +118,70 @@ async function poll() {
     const localState = await readLocalState();
     if (pollId !== latestPollId) return;
     // The first render does not wait for the other members, one of which may be slow.
-    if (!state) onStateReceived({ ...localState, safety: null, storage: null });
-    const [safety, load, storage] = await Promise.all(
-      ["safety", "load", "storage"].map((name) => fetchJson(`v1/cluster/${name}`)),
-    );
+    const waiting = { ...localState, isCurrent: true, noVerdict: "Waiting for the members …" };
+    if (!state) onStateReceived({ ...waiting, safety: null, storage: null });
+    await Promise.race([
+      Promise.all(reports.map((report) => report.refresh())),
+      new Promise((resolve) => setTimeout(resolve, REPORTS_WAIT_MILLIS)),
+    ]);
     if (pollId !== latestPollId) return;
-    recordLoad(load);
-    onStateReceived({ ...localState, safety, storage });
+    const [safety, load, storage] = reports;
+    const { cluster } = localState;
+    recordLoad(load.value);
+    onStateReceived(
+      { ...waiting, safety: safety.value, storage: storage.value, noVerdict: safety.failure || waiting.noVerdict },
+      [
+        isCutOff(cluster) &&
+          h("p", { class: "problem" }, cutOffHeadline(cluster), " ", h("a", { href: "#safety" }, "What to do")),
+        reports.map((report) => report.failure !== "" && errorMessage(report.failure)),
+      ],
+    );
   } catch (failure) {
     if (pollId !== latestPollId) return;
     if (failure instanceof Problem && failure.status === 401) return showSignInForm(failure);
-    show(findElement("#verdict"));
-    show(
-      findElement("#trouble"),
-      errorMessage(failure),
-      state && note("The page shows the last state that it reported."),
-    );
+    withdrawReports(failure);
   }
   const delayMillis = Math.max(POLL_MILLIS, POLL_MILLIS_PER_PARTITION * (state?.cluster.partitions ?? 0));
   if (!document.hidden) pollTimer = setTimeout(poll, delayMillis);
 }
 
-/** @param {State} newState */
-function onStateReceived(newState) {
+/** Keeps only the members and the ring on the page, because the node has stopped reporting. @param {unknown} failure */
+function withdrawReports(failure) {
+  if (!state) return show(findElement("#trouble"), errorMessage(failure));
+  const { self, members } = state.cluster;
+  const noVerdict = `${self}, which serves this page, gives no report. ${messageOf(failure)}`;
+  reports.forEach((report) => (report.value = null));
+  recordLoad(null);
+  onStateReceived({ ...state, safety: null, storage: null, isCurrent: false, noVerdict }, [
+    errorMessage(noVerdict),
+    note(
+      "The members and the ring are the last state that it reported. ",
+      consoleLinks(members.filter((member) => member.id !== self)),
+    ),
+  ]);
+}
+
+/** @param {State} newState @param {import("./dom.js").Content} trouble what the state lacks, and why */
+function onStateReceived(newState, trouble = null) {
   const isFirstState = !state;
   state = newState;
   keepScrollPosition();
   const { cluster, safety } = newState;
   cluster.members.forEach((member) => memberColour(member.id));
-  show(findElement("#trouble"));
+  show(findElement("#trouble"), trouble);
+  const badge = (/** @type {string} */ kind, /** @type {string} */ text) =>
+    h("a", { class: `badge ${kind}`, href: "#safety" }, text);
   show(
     findElement("#verdict"),
-    safety && h("a", { class: `badge ${safety.verdict}`, href: "#safety" }, VERDICT_LABELS[safety.verdict]),
+    newState.isCurrent && isCutOff(cluster)
+      ? badge("at-risk", "Cut off")
+      : safety && badge(safety.verdict, VERDICT_LABELS[safety.verdict]),
   );
   // These do not change the verdict, so nothing else would lead the operator to them.
   const warnings = safety?.warnings ?? 0;
   show(
     findElement("#summary"),
-    `${formatCount(cluster.members.length, "member")} · epoch ${cluster.epoch} `,
+    `${formatCount(cluster.members.length, "member")} · epoch ${cluster.epoch} · via ${cluster.self} `,
     warnings > 0 && h("a", { class: "degraded", href: "#safety" }, formatCount(warnings, "warning")),
   );
   show(
@@ -176,10 +238,15 @@ function showSignInForm(rejection) {
 }
 
 addEventListener("hashchange", ({ oldURL, newURL }) => {
+  const oldHash = new URL(oldURL).hash;
+  if (oldHash.includes("?")) pageOf(oldHash).lastHash = oldHash;
+  else delete pageOf(oldHash).lastHash;
+  document.querySelector("dialog")?.close();
   document.body.style.minHeight = "";
   openCurrentPage();
   if (oldURL.split("?")[0] !== newURL.split("?")[0]) findElement("h1").focus();
 });
 document.addEventListener("visibilitychange", () => document.hidden || poll());
+ignoreUnintendedPresses();
 openCurrentPage();
 poll();

@@ -1,7 +1,7 @@
 // The form that updates a map's counters, sets, registers and flags.
 /** @import {Bucket} from "./types.js" */
 import { sendChecked, hasRole, pathOf } from "./api.js";
-import { taskHandler, field, h, options } from "./dom.js";
+import { field, h, options } from "./dom.js";
 
 export const MAP_TYPE = "application/vnd.coterie.map+json";
 
@@ -9,7 +9,7 @@ const OPERATIONS_WITH_VALUE = ["increment", "add", "remove", "assign"];
 const OPERATIONS_WITHOUT_VALUE = ["enable", "disable", "clear"];
 
 /** @param {string} text */
-function isJson(text) {
+export function isJson(text) {
   try {
     JSON.parse(text);
     return true;
@@ -30,24 +30,21 @@ function requestBody(operation, name, value) {
 }
 
 /**
- * @param {Bucket} bucket @param {string} key @param {Element} messages where a failure is shown
- * @param {(isPartial: boolean) => Promise<void>} onUpdated
+ * @param {Bucket} bucket @param {string} key @param {(sendUpdate: () => Promise<Response>) => void} onUpdate
  */
-export function mapForm(bucket, key, messages, onUpdated) {
+export function mapForm(bucket, key, onUpdate) {
   const value = h("input", { dir: "auto" });
   const name = h("input", { required: true, dir: "auto" });
   const operation = h("select", {}, options([...OPERATIONS_WITH_VALUE, ...OPERATIONS_WITHOUT_VALUE]));
   operation.oninput = () => (value.disabled = OPERATIONS_WITHOUT_VALUE.includes(operation.value));
-  const sendUpdate = taskHandler(messages, async () => {
-    const response = await sendChecked(pathOf(bucket, key), {
+  const sendUpdate = () =>
+    sendChecked(pathOf(bucket, key), {
       method: "POST",
       headers: { "Content-Type": "application/json" },
       body: requestBody(operation.value, name.value, value.value),
     });
-    await onUpdated(response.headers.has("Coterie-Partial"));
-  });
   /** @param {SubmitEvent} event */
-  const onSubmit = (event) => (event.preventDefault(), sendUpdate());
+  const onSubmit = (event) => (event.preventDefault(), onUpdate(sendUpdate));
   return h(
     "form",
     { class: "row", "aria-label": "Update the map", onsubmit: onSubmit },

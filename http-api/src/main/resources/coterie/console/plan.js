@@ -1,13 +1,14 @@
 // The dialog that previews the plan for a ring change and then starts the change.
 /** @import {Plan} from "./types.js" */
 import { fetchJson } from "./api.js";
-import { taskHandler, h, note, show, table } from "./dom.js";
-import { formatBytes, formatCount, memberLabel, compareNames } from "./words.js";
+import { runTask, h, note, show, table } from "./dom.js";
+import { describeChange, formatBytes, formatCount, memberLabel, compareNames } from "./words.js";
 
 /**
  * @typedef {object} RingOperation
  * @property {string} title
  * @property {string} explanation
+ * @property {string} [action] the label of the button that confirms the plan
  * @property {HTMLElement[]} fields
  * @property {() => {method: string, path: string, body?: object, overrides?: Record<string, boolean>}} request builds
  *   the request from the current values of the fields
@@ -19,7 +20,7 @@ function movesSummary(plan) {
   const size = plan.estimatedBytes ? `, about ${formatBytes(plan.estimatedBytes)}` : "";
   const movesByRoute = Map.groupBy(plan.moves, (move) => `${move.from} ${move.to}`);
   return [
-    h("p", {}, `${formatCount(plan.moves.length, "replica")} will be copied${size}. The cluster stays available.`),
+    h("p", {}, `${formatCount(plan.moves.length, "replica")} will be copied${size}.`),
     table(
       "What moves",
       ["From", "To", "Partitions"],
@@ -42,7 +43,23 @@ function lossSummary({ loss }) {
     : h("p", {}, `No bucket will lose keys, unless they were written with N up to ${loss.maxN}.`);
 }
 
-/** @param {RingOperation} operation @param {() => void} onStarted */
+/** What the node has made of the request. @param {Plan} plan */
+function changeSummary({ change, cancelled }) {
+  if (!change) return null;
+  const { kind, member, dead } = change;
+  const warning = cancelled
+    ? kind === "join" && `${member} is removed from the cluster, and its id cannot be reused.`
+    : dead && `${member} hands over nothing. Data that only it stores is lost.`;
+  return h(
+    "p",
+    {},
+    `${cancelled ? "To be undone" : "The change"}: ${describeChange(change)}. `,
+    warning && h("span", { class: "warn" }, warning),
+    !cancelled && dead === false && `${member} hands over its data, and its process exits.`,
+  );
+}
+
+/** @param {RingOperation} operation @param {(plan: Plan) => void} onStarted */
 export function openPlanDialog(operation, onStarted) {
   const messages = h("div", { role: "alert" });
   const planPanel = h("div", { role: "status" });
@@ -66,27 +83,33 @@ export function openPlanDialog(operation, onStarted) {
     show(submitButton, "Show the plan");
   }
 
-  // Repeats the dry run before starting, because the ring may have changed while the user was reading the plan.
+  // Repeats the dry run before starting, because the cluster may have changed while the user was reading the plan.
   async function previewOrStart() {
     const requestJson = JSON.stringify(operation.request());
-    const plan = await sendRequest(true);
+    const plan = await sendRequest(true).catch((failure) => {
+      resetPlan();
+      throw failure;
+    });
     if (requestJson !== JSON.stringify(operation.request()) || !dialog.open) return;
-    const planJson = JSON.stringify([plan.moves, plan.loss]);
+    const planJson = JSON.stringify([requestJson, plan.change, plan.moves, plan.loss]);
     if (displayedPlanJson === planJson) {
-      await sendRequest(false);
+      const startedPlan = await sendRequest(false);
       dialog.close();
-      onStarted();
+      onStarted(startedPlan);
       return;
     }
     show(
       planPanel,
-      displayedPlanJson !== null && h("p", { class: "warn" }, "The ring has changed, so the plan has changed too."),
+      displayedPlanJson !== null && h("p", { class: "warn" }, "The plan has changed, so nothing has begun."),
+      changeSummary(plan),
       lossSummary(plan),
       movesSummary(plan),
     );
-    show(submitButton, "Begin the change");
+    show(submitButton, operation.action ?? "Begin the change");
     displayedPlanJson = planJson;
   }
+
+  const submit = () => runTask(submitButton, messages, previewOrStart);
 
   /** @type {HTMLDialogElement} */
   const dialog = h(
@@ -96,15 +119,7 @@ export function openPlanDialog(operation, onStarted) {
     note(operation.explanation),
     h(
       "form",
-      {
-        onsubmit: taskHandler(messages, previewOrStart),
-        oninput: resetPlan,
-        // A double click or key repeat must not start the change before the user has read the plan.
-        onclick: (/** @type {MouseEvent} */ event) =>
-          void (event.target === submitButton && event.detail > 1 && event.preventDefault()),
-        onkeydown: (/** @type {KeyboardEvent} */ event) =>
-          void (event.key === "Enter" && event.repeat && event.preventDefault()),
-      },
+      { onsubmit: (/** @type {Event} */ event) => (event.preventDefault(), submit()), oninput: resetPlan },
       h("div", { class: "row" }, operation.fields),
       planPanel,
       messages,
@@ -115,4 +130,5 @@ export function openPlanDialog(operation, onStarted) {
   dialog.onclose = () => dialog.remove();
   document.body.append(dialog);
   dialog.showModal();
+  if (operation.fields.length === 0) submit();
 }

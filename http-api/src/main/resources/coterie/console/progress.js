@@ -1,7 +1,7 @@
 // The card that shows the progress of the current ring change.
 /** @import {Change} from "./types.js" */
 import { card, h, note } from "./dom.js";
-import { formatBytes, formatCount, formatDuration } from "./words.js";
+import { describeChange, formatBytes, formatCount, formatDuration } from "./words.js";
 
 /** @type {Record<string, string>} */
 const STEP_DESCRIPTIONS = {
@@ -13,8 +13,10 @@ const STEP_DESCRIPTIONS = {
 export function progressCard(change) {
   const { progress } = change;
   const copiedCount = progress ? progress.copiesTotal - progress.copiesLeft : 0;
+  // The total also counts replicas that only a larger N would use, so it is not the plan's number.
+  const percent = progress?.copiesTotal ? Math.floor((100 * copiedCount) / progress.copiesTotal) : 100;
   return card(
-    `In progress: ${change.kind} ${change.member}${change.by ? ` by ${change.by}` : ""}`,
+    `In progress: ${describeChange(change)}`,
     h("p", {}, change.cancelled ? "The change was cancelled and is being undone." : STEP_DESCRIPTIONS[change.step]),
     h("progress", {
       "aria-label": "Replicas copied",
@@ -23,7 +25,7 @@ export function progressCard(change) {
     }),
     progress &&
       note(
-        `${copiedCount} of ${formatCount(progress.copiesTotal, "replica")} copied; ${formatCount(progress.keys, "key")}, ${formatBytes(progress.bytes)}. `,
+        `${percent} % copied; ${formatCount(progress.keys, "key")}, ${formatBytes(progress.bytes)}. `,
         describeRemainingTime(change, progress.secondsLeft),
       ),
     change.waitsFor.map(({ member, to, silentSeconds, health, optional }) =>
@@ -32,6 +34,8 @@ export function progressCard(change) {
         { class: "warn" },
         `Waiting for ${member} to ${to.replace("-", " ")}. `,
         health ? "Its disk does not work." : `It has been unreachable for ${formatDuration(silentSeconds)}.`,
+        ` The change continues once ${member} is back. Otherwise cancel the change`,
+        change.kind === "remove" ? ", and remove all dead members together." : ".",
         optional && ` Only an unusually large N needs it, so "coterie continue --without ${member}" is possible.`,
       ),
     ),

@@ -1,9 +1,25 @@
 // The Protocols view: steps through the sequence charts of the `coterie protocol` command.
 /** @import {Scenario, ScenarioStep, View} from "./types.js" */
 import { fetchJson } from "./api.js";
-import { card, field, h, latestOnlyLoader, note, options, show, svg } from "./dom.js";
+import { card, field, h, note, options, runTask, show, svg } from "./dom.js";
 
 const [LANE_WIDTH, ROW_HEIGHT, ARROWHEAD_LENGTH] = [52, 26, 6];
+
+/** @type {Record<string, string>} */
+const EVENT_TEXTS = {
+  ADMISSION_ASKED: "asks to be admitted as a voter",
+  BALLOT_REFUSED: "rejects the ballot, because it has promised a higher one",
+  CAUGHT_UP_BY_ENTRIES: "catches up from a peer's entries",
+  CAUGHT_UP_BY_SNAPSHOT: "catches up from a peer's snapshot",
+  ELECTED: "becomes the leader",
+  ENTRY_ADOPTED: "proposes again an entry that may have been chosen",
+  PREPARED_ANEW: "must ask for promises again",
+  STEPPED_DOWN: "stops leading or campaigning",
+};
+
+/** @param {ScenarioStep} step */
+const textOf = ({ text }) =>
+  text.replace(/^event (\w+)$/, (_, name) => EVENT_TEXTS[name] ?? name.toLowerCase().replaceAll("_", " "));
 
 /** @param {Scenario} scenario @param {string} lane */
 const laneX = (scenario, lane) => LANE_WIDTH * (scenario.lanes.indexOf(lane) + 0.5);
@@ -12,7 +28,13 @@ const laneX = (scenario, lane) => LANE_WIDTH * (scenario.lanes.indexOf(lane) + 0
 const lanesSvg = (scenario, ...content) =>
   svg(
     "svg",
-    { class: "lanes", width: LANE_WIDTH * scenario.lanes.length, height: ROW_HEIGHT, "aria-hidden": "true" },
+    {
+      class: "lanes",
+      width: LANE_WIDTH * scenario.lanes.length,
+      height: ROW_HEIGHT,
+      viewBox: `0 0 ${LANE_WIDTH * scenario.lanes.length} ${ROW_HEIGHT}`,
+      "aria-hidden": "true",
+    },
     ...content,
   );
 
@@ -59,7 +81,7 @@ function sequenceChart(scenario, visibleStepCount) {
         lanesSvg(scenario, laneLines(), stepSymbol(scenario, step)),
         h("span", { class: "unseen" }, describeParticipants(step)),
       ),
-      h("td", {}, step.text),
+      h("td", {}, textOf(step)),
     );
   return h(
     "table",
@@ -89,8 +111,16 @@ export function protocolsView() {
   const scenarioSelect = h("select", { oninput: () => goToStep(1) });
   /** @type {HTMLInputElement} */
   const slider = h("input", { type: "range", min: 1, oninput: () => goToStep(slider.valueAsNumber) });
-  const backButton = h("button", { onclick: () => goToStep(slider.valueAsNumber - 1) }, "Back");
-  const forwardButton = h("button", { class: "primary", onclick: () => goToStep(slider.valueAsNumber + 1) }, "Forward");
+  const backButton = h(
+    "button",
+    { "data-repeatable": true, onclick: () => goToStep(slider.valueAsNumber - 1) },
+    "Back",
+  );
+  const forwardButton = h(
+    "button",
+    { class: "primary", "data-repeatable": true, onclick: () => goToStep(slider.valueAsNumber + 1) },
+    "Forward",
+  );
   /** @type {Scenario[]} */
   let scenarios = [];
 
@@ -130,7 +160,7 @@ export function protocolsView() {
         "p",
         {},
         `Step ${visibleStepCount} of ${stepCount}. `,
-        [describeParticipants(step), step.text].filter(Boolean).join(": "),
+        [describeParticipants(step), textOf(step)].filter(Boolean).join(": "),
       ),
       visibleStepCount === stepCount && [
         h("h3", {}, "Outcome"),
@@ -143,15 +173,16 @@ export function protocolsView() {
     );
   }
 
-  latestOnlyLoader(messages)(
-    () => fetchJson("console/protocols.json"),
-    (response) => {
-      scenarios = response;
+  /** Each poll tries again, until the scenarios have arrived. */
+  const loadScenarios = () =>
+    runTask(messages, messages, async () => {
+      scenarios = await fetchJson("console/protocols.json");
       show(protocolSelect, options([...new Set(scenarios.map((scenario) => scenario.protocol))]));
       onProtocolSelected();
-    },
-  );
+    });
+
   return {
+    update: () => void (scenarios.length === 0 && loadScenarios()),
     element: h(
       "div",
       { class: "columns aside" },

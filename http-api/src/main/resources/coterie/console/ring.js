@@ -1,7 +1,8 @@
 // The Overview view: the members, each partition's replicas and their health, and a lookup of a key's partition.
-/** @import {PreferenceList, State, View} from "./types.js" */
-import { fetchJson, pathOf, fetchPreferenceList } from "./api.js";
+/** @import {State, View} from "./types.js" */
+import { fetchJson, literalKey, pathOf, fetchPreferenceList } from "./api.js";
 import { card, field, h, latestOnlyLoader, note, options, show, svg, table } from "./dom.js";
+import { isCutOff } from "./isolation.js";
 import { progressCard } from "./progress.js";
 import { describeOutages } from "./reasons.js";
 import {
@@ -10,6 +11,7 @@ import {
   memberColour,
   formatCount,
   formatDuration,
+  formatKey,
   memberLabel,
   memberState,
   zoneColour,
@@ -53,7 +55,7 @@ function partitionStatus({ ring, safety }, id) {
     ...replicas.filter(stateOf).map((node) => `${node} is ${stateOf(node)}`),
     ...extraWriteTargets.map((node) => `also written to ${node}`),
   ];
-  if (!safety) return { replicas, stateOf, band: "quiet", statusLines: ["waiting for its replicas"] };
+  if (!safety) return { replicas, stateOf, band: "quiet", statusLines: ["state unknown"] };
   return {
     replicas,
     stateOf,
@@ -129,7 +131,9 @@ function membersCard({ cluster, safety, storage }, byZone) {
   const headers = ["Zone", "State", "Partitions", "Weight", "Role in the metadata log"];
   return card(
     "Members",
-    safety && describeOutages(safety, cluster.members).map((text) => h("p", { class: "bad" }, text)),
+    safety &&
+      !isCutOff(cluster) &&
+      describeOutages(safety, cluster.members).map((text) => h("p", { class: "bad" }, text)),
     table(
       "Members",
       ["Member", ...(hasRegions ? ["Region"] : []), ...headers, "Version", "Keys", "Disk used", "Disk free"],
@@ -142,26 +146,32 @@ function membersCard({ cluster, safety, storage }, byZone) {
 /** @param {(id: number) => void} onSelectPartition */
 function keyFinder(onSelectPartition) {
   const messages = h("div", { role: "alert" });
-  const locationPanel = h("div", { role: "status" }, note("Type a key, or point at one of the bucket's keys."));
+  const prompt = () => note("Type a key, or point at one of the bucket's keys.");
+  const locationPanel = h("div", { role: "status" }, prompt());
+  const listMessages = h("div", { role: "alert" });
   const bucketSuggestions = h("datalist", { id: "ring-buckets" });
   const keyList = h("ul", { class: "keys" });
-  const bucketInput = h("input", { list: bucketSuggestions.id, oninput: listKeys });
+  const bucketInput = h("input", { list: bucketSuggestions.id, oninput: () => (listKeys(), locateKey(locatedKey)) });
   /** @type {HTMLInputElement} */
-  const keyInput = h("input", { dir: "auto", oninput: () => keyInput.value && locateKey(keyInput.value) });
-  const locationLoader = latestOnlyLoader(messages);
-  const listLoader = latestOnlyLoader(messages);
+  const keyInput = h("input", { dir: "auto", oninput: () => locateKey(literalKey(keyInput.value)) });
+  const locationLoader = latestOnlyLoader(messages, locationPanel);
+  const listLoader = latestOnlyLoader(listMessages, keyList);
   /** @type {import("./types.js").Bucket[]} */
   let buckets = [];
+  let locatedKey = "";
 
   /** @param {string} name */
   function locateKey(name) {
+    const bucket = bucketInput.value;
+    locatedKey = name;
     locationLoader(
-      () => fetchPreferenceList(bucketInput.value, name),
-      (/** @type {PreferenceList} */ preferenceList) => {
+      async () => (bucket && name ? fetchPreferenceList(bucket, name) : null),
+      (preferenceList) => {
+        if (!preferenceList) return show(locationPanel, prompt());
         onSelectPartition(preferenceList.partition);
         show(
           locationPanel,
-          h("p", {}, h("bdi", {}, name), ` is in partition ${preferenceList.partition}.`),
+          h("p", {}, h("bdi", {}, formatKey(name)), ` is in partition ${preferenceList.partition}.`),
           h("p", {}, "Primaries: ", preferenceList.primaries.map(memberLabel)),
           h(
             "p",
@@ -188,7 +198,7 @@ function keyFinder(onSelectPartition) {
             onfocus: () => locateKey(name),
             onclick: () => locateKey(name),
           },
-          name,
+          formatKey(name),
         ),
       );
     listLoader(
@@ -204,6 +214,7 @@ function keyFinder(onSelectPartition) {
       keyList,
       locationPanel,
       messages,
+      listMessages,
     ),
     onOpen: () =>
       buckets.length > 0

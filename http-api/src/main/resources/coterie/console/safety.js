@@ -1,7 +1,8 @@
 // The Safety view: an overall verdict on whether the data is safe, followed by the reasons.
-/** @import {Member, Partition, RepairRound, Safety, Verdict, View} from "./types.js" */
+/** @import {Cluster, Partition, RepairRound, Safety, Verdict, View} from "./types.js" */
 import { fetchJson, sendChecked, hasRole } from "./api.js";
 import { taskHandler, card, h, latestOnlyLoader, note, show, table } from "./dom.js";
+import { cutOffAdvice, cutOffHeadline, isCutOff } from "./isolation.js";
 import { hintBacklogs, summariseReasons } from "./reasons.js";
 import { formatBytes, formatCount, formatDuration, memberLabel, compareNames, sortedBy } from "./words.js";
 
@@ -16,16 +17,28 @@ const VERDICT_EXPLANATIONS = {
 /**
  * Shows the most serious reason with its remedy, an explanation of the verdict, and the other reasons.
  * @param {Safety} safety
- * @param {Member[]} members
+ * @param {Cluster} cluster
  */
-function verdictCard(safety, members) {
+function verdictCard(safety, cluster) {
   const { verdict } = safety;
-  const reasons = summariseReasons(safety, members);
-  const otherReasons = verdict === "safe" ? reasons : reasons.slice(1);
-  const headline = verdict === "safe" ? "Every replica is reachable and verified." : reasons[0];
+  const reasons = summariseReasons(safety, cluster.members);
+  if (isCutOff(cluster)) {
+    const ownReasons = reasons.filter((reason) => reason.startsWith(`${cluster.self} `));
+    return answerCard("at-risk", cutOffHeadline(cluster), cutOffAdvice(cluster), ownReasons);
+  }
+  const [headline, ...otherReasons] =
+    verdict === "safe" ? ["Every replica is reachable and verified.", ...reasons] : reasons;
+  return answerCard(verdict, headline, VERDICT_EXPLANATIONS[verdict], otherReasons);
+}
+
+/**
+ * @param {Verdict} verdict @param {string | undefined} headline @param {Node | string} explanation
+ * @param {string[]} otherReasons
+ */
+function answerCard(verdict, headline, explanation, otherReasons = []) {
   return card(
     h("span", { class: `answer ${verdict}` }, headline),
-    h("p", {}, VERDICT_EXPLANATIONS[verdict]),
+    h("p", {}, explanation),
     otherReasons.length > 0 &&
       h(
         "ul",
@@ -66,7 +79,11 @@ function hintsCard(safety) {
     "Hints",
     rows.length > 0
       ? table("Hints", ["Target", "Held by", "Hints", "Size", "Age of the oldest"], rows)
-      : note("No hints are pending."),
+      : note(
+          safety.nodes.every((node) => node.state === "ok")
+            ? "No hints are pending."
+            : "The members that respond hold no hints.",
+        ),
   );
 }
 
@@ -117,7 +134,7 @@ export function safetyView(poll) {
   const verdictPanel = h("div");
   const availabilityPanel = h("div");
   const availabilityErrors = h("div");
-  const availabilityLoader = latestOnlyLoader(availabilityErrors);
+  const availabilityLoader = latestOnlyLoader(availabilityErrors, availabilityPanel);
   const repairPanel = h("div");
   const hintsPanel = h("div");
   const partitionsPanel = h("div");
@@ -127,6 +144,14 @@ export function safetyView(poll) {
     { onclick: taskHandler(messages, () => sendChecked("v1/anti-entropy", { method: "POST" }).then(poll)) },
     "Start anti-entropy repair on this node",
   );
+  const availabilityCard = card("What one failure would stop", availabilityErrors, availabilityPanel);
+  const details = h(
+    "div",
+    { class: "stack" },
+    availabilityCard,
+    h("div", { class: "columns" }, card("Repair", repairPanel), hintsPanel),
+    partitionsPanel,
+  );
   return {
     element: h(
       "div",
@@ -134,14 +159,15 @@ export function safetyView(poll) {
       h("div", { class: "page-action" }, repairButton),
       messages,
       verdictPanel,
-      card("What one failure would stop", availabilityErrors, availabilityPanel),
-      h("div", { class: "columns" }, card("Repair", repairPanel), hintsPanel),
-      partitionsPanel,
+      details,
     ),
-    update({ cluster, safety }) {
+    update({ cluster, safety, noVerdict }) {
       repairButton.disabled = !hasRole("admin");
-      if (!safety) return show(verdictPanel, note("Waiting for the members …"));
-      show(verdictPanel, verdictCard(safety, cluster.members));
+      details.hidden = !safety;
+      // These two describe the whole cluster, of which a node that is cut off knows nothing.
+      availabilityCard.hidden = partitionsPanel.hidden = isCutOff(cluster);
+      if (!safety) return show(verdictPanel, answerCard("unknown", "There is no verdict.", noVerdict));
+      show(verdictPanel, verdictCard(safety, cluster));
       availabilityLoader(
         () => fetchJson("v1/cluster/availability"),
         (forecast) => show(availabilityPanel, availabilityList(forecast)),

@@ -2,7 +2,7 @@
 /** @import {View} from "./types.js" */
 import { Problem, queryString, send } from "./api.js";
 import { card, field, h, latestOnlyLoader, note, show, table } from "./dom.js";
-import { formatCount } from "./words.js";
+import { formatCount, formatName } from "./words.js";
 
 const ITEMS_PER_PAGE = 25;
 const MAX_COLUMNS = 8;
@@ -45,9 +45,10 @@ function formatAttribute(attribute) {
   return `{${fields.join(", ")}}`;
 }
 
-/** @param {Item} item @param {string} name */
-function cellText(item, name) {
+/** @param {Item} item @param {string} name @param {boolean} isKey whether the cell must tell the item from all others */
+function cellText(item, name, isKey) {
   const fullText = Object.hasOwn(item, name) ? formatAttribute(item[name] ?? {}) : "";
+  if (isKey) return formatName(fullText);
   return fullText.length > MAX_CELL_LENGTH ? `${fullText.slice(0, MAX_CELL_LENGTH)}…` : fullText;
 }
 
@@ -88,7 +89,8 @@ function itemBrowser(tableDescription) {
   const partitionKeyInput = h("input", { dir: "auto", placeholder: "all" });
   const itemsPanel = h("div");
   const detailPanel = h("div");
-  const itemsLoader = latestOnlyLoader(itemsPanel);
+  const messages = h("div", { role: "alert" });
+  const itemsLoader = latestOnlyLoader(messages);
 
   /**
    * @param {string} partitionValue empty to scan the whole table
@@ -103,6 +105,7 @@ function itemBrowser(tableDescription) {
       ExpressionAttributeValues: { ":key": { [attributeType(tableDescription, partitionKey)]: partitionValue } },
     };
     show(detailPanel);
+    if (!startKey) show(itemsPanel);
     itemsLoader(
       () =>
         partitionValue ? callDynamoDb("Query", { ...pageRequest, ...condition }) : callDynamoDb("Scan", pageRequest),
@@ -117,7 +120,7 @@ function itemBrowser(tableDescription) {
   function renderItems(partitionValue, items, nextKey) {
     const columns = [...new Set([...keyNames, ...items.flatMap(Object.keys).sort()])].slice(0, MAX_COLUMNS);
     const rows = items.map((item, index) => [
-      ...columns.map((name) => h("bdi", {}, cellText(item, name))),
+      ...columns.map((name) => h("bdi", { class: "cell" }, cellText(item, name, keyNames.includes(name)))),
       h("button", { "aria-label": `Show item ${index + 1}`, onclick: () => showItem(item) }, "Show"),
     ]);
     show(
@@ -142,7 +145,7 @@ function itemBrowser(tableDescription) {
     h("button", {}, "Find"),
   );
   loadItems("");
-  return [card("Items", form, itemsPanel), detailPanel];
+  return [card("Items", form, itemsPanel, messages), detailPanel];
 }
 
 /** @returns {View} */

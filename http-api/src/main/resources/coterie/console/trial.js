@@ -1,48 +1,26 @@
 // The "Try N, R, W" view: sends a read or write, then shows when each replica responded and how its value changed.
-/** @import {RequestStep, View} from "./types.js" @import {KeyState} from "./values.js" */
-import { hasRole, pathOf, fetchJson, fetchPreferenceList, parseProblem, send } from "./api.js";
+/** @import {RequestStep, State, View} from "./types.js" @import {Trial} from "./evidence.js" */
+import { hasRole, literalKey, pathOf, fetchPreferenceList, parseProblem, send } from "./api.js";
 import { taskHandler, card, field, h, latestOnlyLoader, note, options, errorMessage, show, svg, table } from "./dom.js";
+import { readCopies, replicasCard, stateOf, valuesPreview } from "./evidence.js";
 import { ACCEPT_OBJECT_DOCUMENT, parseKeyState } from "./values.js";
-import { memberColour, formatCount, memberLabel, maxReplicaCount, formatNumber, rangeFromOne } from "./words.js";
+import {
+  memberColour,
+  formatCount,
+  formatKey,
+  memberLabel,
+  maxReplicaCount,
+  formatNumber,
+  rangeFromOne,
+} from "./words.js";
 
 export const TRIAL_BUCKET = "coterie-trial";
 
 const TIMEOUT_MILLIS = "2000";
 const SHOWN_FALLBACKS = 3;
-const SHOWN_CHARACTERS = 40;
 
 /** Read repair runs within milliseconds of the response, so replicas are reread without waiting for the next poll. */
 const REFRESH_DELAY_MILLIS = 300;
-
-/**
- * One request. `statesBefore` holds the key's state on each node before the request, or null if that read failed.
- * @typedef {{path: string, isWrite: boolean, primaries: string[], nodes: string[], steps: RequestStep[],
- *   statesBefore: (?KeyState)[]}} Trial
- */
-
-/**
- * Reads each node's own copy of the key, which does not trigger read repair.
- * @param {string} path
- * @param {string[]} nodes
- */
-function readReplicas(path, nodes) {
-  const headers = { ...ACCEPT_OBJECT_DOCUMENT, "Coterie-Timeout-Ms": "500" };
-  const readReplica = async (/** @type {string} */ node) =>
-    parseKeyState({ name: "", strong: false }, await send(`${path}?replica=${node}`, { headers }));
-  return Promise.all(nodes.map((node) => readReplica(node).catch(() => null)));
-}
-
-/** @param {?KeyState=} keyState */
-function valuesPreview(keyState) {
-  if (!keyState) return h("span", { class: "bad" }, "no response");
-  if (keyState.values.length === 0) return "nothing";
-  return keyState.values.map((value, index) => [
-    index > 0 && " and ",
-    h("bdi", {}, value.text?.slice(0, SHOWN_CHARACTERS) ?? (value.bytes ? "bytes" : "a delete")),
-  ]);
-}
-
-const siblingDots = (/** @type {?KeyState=} */ keyState) => keyState?.values.map((value) => value.dot).join();
 
 /** @param {RequestStep} step */
 function describeStep({ step }) {
@@ -83,54 +61,32 @@ function timeline(steps) {
   return table("Replica responses", ["Node", "Request", "Response", "Time", "Timeline"], rows);
 }
 
-/**
- * @param {Trial} trial
- * @param {string} node
- * @param {?KeyState=} stateBefore
- * @param {?KeyState=} currentState
- * @param {boolean} [primariesDiffer]
- */
-function describeReplicaChange(trial, node, stateBefore, currentState, primariesDiffer) {
-  if (!currentState) return "";
-  if (!trial.primaries.includes(node))
-    return currentState.values.length > 0
-      ? "stores it as a hint"
-      : stateBefore?.values.length
-        ? "delivered its hint"
-        : "";
-  if (siblingDots(stateBefore) === siblingDots(currentState))
-    return primariesDiffer ? h("span", { class: "warn" }, "differs from the others") : "unchanged";
-  const wasStored = trial.steps.some((step) => step.to === node && step.step === "store" && step.answer === "ok");
-  if (trial.isWrite && wasStored) return "stored it before the response";
-  return h("span", { class: "good" }, trial.isWrite ? "caught up after the response" : "repaired");
-}
-
-/** @param {Trial} trial @param {(?KeyState)[]} currentStates */
-function replicasCard(trial, currentStates) {
-  const primariesDiffer =
-    new Set(currentStates.slice(0, trial.primaries.length).filter(Boolean).map(siblingDots)).size > 1;
-  const rows = trial.nodes.map((node, index) => [
-    memberLabel(node),
-    trial.primaries.includes(node) ? "primary" : "fallback",
-    valuesPreview(trial.statesBefore[index]),
-    valuesPreview(currentStates[index]),
-    describeReplicaChange(trial, node, trial.statesBefore[index], currentStates[index], primariesDiffer),
-  ]);
-  return card(
-    "Replica contents",
-    table("Replicas", ["Node", "Role", "Value before", "Value now", "What happened"], rows),
+/** @param {boolean} isWrite @param {Response} response */
+async function parseOutcome(isWrite, response) {
+  if (response.status >= 400 && response.status !== 404) return { message: errorMessage(await parseProblem(response)) };
+  const respondersSuffix = `; responses from ${response.headers.get("Coterie-Replicas")?.replaceAll(",", ", ").replaceAll("(", " (")}.`;
+  if (isWrite) return { message: h("p", { class: "good" }, `Written${respondersSuffix}`) };
+  const keyState = await parseKeyState({ name: "", strong: false }, response);
+  const message = h(
+    "p",
+    {},
+    "Read ",
+    keyState.values.length > 1 && `${formatCount(keyState.values.length, "sibling")}: `,
+    h("strong", {}, valuesPreview(keyState)),
+    respondersSuffix,
   );
+  return { message, valuesRead: keyState.values };
 }
 
 /** @returns {View} */
 export function trialView() {
   const messages = h("div", { role: "alert" });
   const outcomePanel = h("div", { role: "status" });
-  const timelinePanel = h("div");
-  const replicasPanel = h("div");
+  const timelinePanel = h("div", { class: "reflow" });
+  const replicasPanel = h("div", { class: "reflow" });
   const quorumNote = note();
   const bucketInput = h("input", { required: true, value: TRIAL_BUCKET, oninput: updateControls });
-  const keyInput = h("input", { required: true, dir: "auto", value: "tea" });
+  const keyInput = h("input", { required: true, dir: "auto", value: "tea", oninput: updateControls });
   const valueInput = h("input", { dir: "auto", value: "cup 1" });
   const [nSelect, rSelect, wSelect] = [
     h("select", { oninput: updateControls }),
@@ -140,15 +96,18 @@ export function trialView() {
   const quorumSelect = h("select", { oninput: updateControls }, options(["strict", "local", "sloppy"]));
   const useContextCheckbox = h("input", { type: "checkbox", checked: true });
   const writeButton = h("button", { class: "primary", onclick: () => void (isWriteRequested = true) }, "Write");
-  const replicasLoader = latestOnlyLoader(messages);
+  const tip = note();
+  // Not `messages`, which a successful load would empty.
+  const loadErrors = h("div");
+  const [replicasLoader, tipLoader] = [latestOnlyLoader(loadErrors), latestOnlyLoader(loadErrors)];
   /** The most recently returned context of each key, by request path. @type {Map<string, string>} */
   const contexts = new Map();
   /** @type {Trial | undefined} */
   let trial;
   let isWriteRequested = true;
-  let maxReplicas = 1;
-  /** The region of each member. @type {Map<string, string>} */
-  let regions = new Map();
+  let tipSubject = "";
+  /** @type {State} */
+  let state;
 
   /** @param {HTMLSelectElement} select @param {number} maximum @param {number} defaultValue */
   function limitOptions(select, maximum, defaultValue) {
@@ -158,10 +117,11 @@ export function trialView() {
   }
 
   /** Only a strict quorum leaves the region of the node that serves the console. */
-  const isRegional = () => new Set(regions.values()).size > 1 && quorumSelect.value !== "strict";
+  const isRegional = () =>
+    new Set(state.cluster.members.map(({ region }) => region)).size > 1 && quorumSelect.value !== "strict";
 
   function updateControls() {
-    limitOptions(nSelect, maxReplicas, 3);
+    limitOptions(nSelect, maxReplicaCount(state.cluster), 3);
     limitOptions(rSelect, Number(nSelect.value), 2);
     limitOptions(wSelect, Number(nSelect.value), 2);
     writeButton.disabled = !hasRole("write", bucketInput.value);
@@ -174,84 +134,97 @@ export function trialView() {
         ? `R + W > N: if the write and the read both use these settings${scope}, the read sees the acknowledged write${caveat}.`
         : "R + W ≤ N: requests are faster, but a read may miss the latest write.",
     );
+    updateTip();
   }
 
   function refreshReplicas() {
     const requestedTrial = trial;
     if (requestedTrial)
       replicasLoader(
-        () => readReplicas(requestedTrial.path, requestedTrial.nodes),
-        (currentStates) => requestedTrial === trial && show(replicasPanel, replicasCard(requestedTrial, currentStates)),
+        () => readCopies(requestedTrial.path, requestedTrial.nodes),
+        (copies) => requestedTrial === trial && show(replicasPanel, replicasCard(requestedTrial, copies, state.safety)),
       );
   }
 
-  /** @param {boolean} isWrite @param {Response} response */
-  async function outcomeMessage(isWrite, response) {
-    if (response.status >= 400 && response.status !== 404) return errorMessage(await parseProblem(response));
-    const respondersSuffix = `; responses from ${response.headers.get("Coterie-Replicas")?.replaceAll(",", ", ").replaceAll("(", " (")}.`;
-    if (isWrite) return h("p", { class: "good" }, `Written${respondersSuffix}`);
-    const keyState = await parseKeyState({ name: "", strong: false }, response);
-    return h(
-      "p",
-      {},
-      "Read ",
-      keyState.values.length > 1 && `${formatCount(keyState.values.length, "sibling")}: `,
-      h("strong", {}, valuesPreview(keyState)),
-      respondersSuffix,
+  /** @param {string} bucket @param {string} key */
+  const locate = (bucket, key) => {
+    const { members, self } = state.cluster;
+    const region = isRegional() ? members.find((member) => member.id === self)?.region : "";
+    return fetchPreferenceList(bucket, key, nSelect.value, region);
+  };
+
+  /** Names a primary of the key, because stopping any other node would show nothing. */
+  function updateTip() {
+    const [bucket, key] = [bucketInput.value, literalKey(keyInput.value)];
+    const { epoch, members, self } = state.cluster;
+    const down = members.filter((member) => !member.reachable).map(({ id }) => id);
+    const subject = JSON.stringify([bucket, key, nSelect.value, quorumSelect.value, epoch, down]);
+    if (subject === tipSubject) return;
+    tipSubject = subject;
+    tipLoader(
+      () => locate(bucket, key).catch(() => void (tipSubject = "")),
+      (placement) => {
+        const others = placement?.primaries.filter((node) => node !== self) ?? [];
+        const primary = others.find((node) => down.includes(node)) ?? others.at(-1);
+        show(
+          tip,
+          primary && [
+            `${primary} is a primary of this key. At the prompt of `,
+            h("code", {}, "./coterie dev"),
+            down.includes(primary)
+              ? ", after a write, type "
+              : [", type ", h("code", {}, `kill ${primary}`), ", write, and type "],
+            h("code", {}, `start ${primary}`),
+            ". ",
+          ],
+          "A write without a context creates a sibling.",
+        );
+      },
     );
   }
 
+  /** Reads the whole form first, because the user may edit it while the request is being prepared. */
   async function runTrial() {
-    const isWrite = isWriteRequested;
-    const isTrialBucket = bucketInput.value === TRIAL_BUCKET;
-    if (
-      isWrite &&
-      !isTrialBucket &&
-      !confirm(`Write to ${keyInput.value} in ${bucketInput.value}? This is not the trial bucket.`)
-    )
-      return;
-    const path = pathOf({ name: bucketInput.value, strong: false }, keyInput.value);
-    const region = isRegional() ? regions.get((await fetchJson("v1/node")).id) : "";
-    const { primaries, fallbacks } = await fetchPreferenceList(
-      bucketInput.value,
-      keyInput.value,
-      nSelect.value,
-      region,
-    );
-    const nodes = [...primaries, ...fallbacks.slice(0, SHOWN_FALLBACKS)];
-    const statesBefore = await readReplicas(path, nodes);
-    const context =
-      useContextCheckbox.checked &&
-      (contexts.get(path) ?? (isTrialBucket && statesBefore.find((keyState) => keyState?.context)?.context));
-    const commonHeaders = {
+    const [bucket, key] = [bucketInput.value, literalKey(keyInput.value)];
+    const writtenText = isWriteRequested ? valueInput.value : null;
+    const usesContext = useContextCheckbox.checked;
+    const isTrialBucket = bucket === TRIAL_BUCKET;
+    /** @type {Record<string, string>} */
+    const headers = {
       "Coterie-N": nSelect.value,
       "Coterie-Quorum": quorumSelect.value,
       "Coterie-Explain": "true",
       "Coterie-Timeout-Ms": TIMEOUT_MILLIS,
+      ...(writtenText === null
+        ? { ...ACCEPT_OBJECT_DOCUMENT, "Coterie-R": rSelect.value }
+        : { "Coterie-W": wSelect.value, "Coterie-Overwrite": "false" }),
     };
+    const question = `Write to ${formatKey(key)} in ${bucket}? This is not the trial bucket.`;
+    if (writtenText !== null && !isTrialBucket && !confirm(question)) return;
+    trial = undefined;
+    [outcomePanel, timelinePanel, replicasPanel].forEach((panel) => show(panel));
+
+    const path = pathOf({ name: bucket, strong: false }, key);
+    const { primaries, fallbacks } = await locate(bucket, key);
+    const nodes = [...primaries, ...fallbacks.slice(0, SHOWN_FALLBACKS)];
+    const copiesBefore = await readCopies(path, nodes);
+    const storedContext = [...copiesBefore.values()].map((copy) => stateOf(copy)?.context).find(Boolean);
+    const context = contexts.get(path) ?? (isTrialBucket && storedContext);
+    if (writtenText !== null && usesContext && context) headers["Coterie-Context"] = context;
     const response = await send(
       path,
-      isWrite
-        ? {
-            method: "PUT",
-            body: valueInput.value,
-            headers: { ...commonHeaders, "Coterie-W": wSelect.value, ...(context && { "Coterie-Context": context }) },
-          }
-        : { headers: { ...commonHeaders, ...ACCEPT_OBJECT_DOCUMENT, "Coterie-R": rSelect.value } },
+      writtenText === null ? { headers } : { method: "PUT", body: writtenText, headers },
     );
+
     const responseContext = response.headers.get("Coterie-Context");
     if (responseContext) contexts.set(path, responseContext);
-    if (isWrite) valueInput.value = valueInput.value.replace(/\d+$/, (digits) => String(BigInt(digits) + 1n));
-    trial = {
-      path,
-      isWrite,
-      primaries,
-      nodes,
-      statesBefore,
-      steps: JSON.parse(response.headers.get("Coterie-Explanation") ?? "{}").steps ?? [],
-    };
-    show(outcomePanel, await outcomeMessage(isWrite, response));
-    show(timelinePanel, card("Replica responses", timeline(trial.steps)));
+    if (valueInput.value === writtenText)
+      valueInput.value = writtenText.replace(/\d+$/, (digits) => String(BigInt(digits) + 1n));
+    const { message, valuesRead = [] } = await parseOutcome(writtenText !== null, response);
+    const steps = JSON.parse(response.headers.get("Coterie-Explanation") ?? "{}").steps ?? [];
+    trial = { path, primaries, nodes, steps, copiesBefore, writtenText, valuesRead, seenWithWrite: new Set() };
+    show(outcomePanel, message);
+    show(timelinePanel, steps.length > 0 && card("Replica responses", timeline(steps)));
     refreshReplicas();
     setTimeout(refreshReplicas, REFRESH_DELAY_MILLIS);
   }
@@ -277,25 +250,15 @@ export function trialView() {
       field("Write with the last context", useContextCheckbox),
     ),
   );
-  const tip = note(
-    "Type ",
-    h("code", {}, "kill n2"),
-    " at the prompt of ",
-    h("code", {}, "./coterie dev"),
-    " and write again, then ",
-    h("code", {}, "start n2"),
-    ". A write without a context creates a sibling.",
-  );
   return {
     element: h(
       "div",
       { class: "stack" },
-      card("Send a request", form, outcomePanel, messages, tip),
+      card("Send a request", form, outcomePanel, messages, loadErrors, tip),
       h("div", { class: "columns" }, timelinePanel, replicasPanel),
     ),
-    update({ cluster }) {
-      maxReplicas = maxReplicaCount(cluster);
-      regions = new Map(cluster.members.map((member) => [member.id, member.region]));
+    update(newState) {
+      state = newState;
       updateControls();
       refreshReplicas();
     },

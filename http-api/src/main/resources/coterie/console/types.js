@@ -5,13 +5,14 @@
  *   state: string, voter: boolean, reachable: boolean, partitions: number, health?: string | null}} Member
  * @typedef {{copiesTotal: number, copiesLeft: number, handoversLeft: number, keys: number, bytes: number,
  *   secondsLeft: ?number}} Progress
- * @typedef {{kind: string, member: string, by?: string, step: string, cancelled: boolean, progress: ?Progress,
+ * @typedef {{kind: string, member: string, by?: string, dead?: boolean}} PlannedChange
+ * @typedef {PlannedChange & {step: string, cancelled: boolean, progress: ?Progress,
  *   waitsFor: {member: string, to: string, silentSeconds: number, health?: string, optional?: boolean}[]}} Change
  * @typedef {{cluster: string, epoch: number, partitions: number, leader: ?string, members: Member[],
- *   change: ?Change}} Cluster
+ *   change: ?Change, self: string, formerMembers: string[]}} Cluster
  * @typedef {{epoch: number, partitions: {id: number, preferenceList: string[], writesAlso?: string[]}[]}} Ring
  * @typedef {{partition: number, primaries: string[], fallbacks: string[]}} PreferenceList
- * @typedef {{partitionsMoved?: number, copies?: number, estimatedBytes?: ?number,
+ * @typedef {{epoch: number, change: ?PlannedChange, cancelled: boolean, estimatedBytes?: ?number,
  *   loss?: {maxN: number, buckets: string[], defaultBuckets: boolean},
  *   moves: {partition: number, from: string, to: string}[]}} Plan
  * @typedef {"safe" | "unknown" | "degraded" | "at-risk"} Verdict
@@ -60,8 +61,10 @@
  */
 
 /**
- * The most recently polled cluster state. `safety` and `storage` are null until the first poll completes.
- * @typedef {{cluster: Cluster, ring: Ring, safety: ?Safety, storage: ?Storage}} State
+ * The most recently polled cluster state. `safety` and `storage` are null until they arrive, and while they fail.
+ * `noVerdict` says why `safety` is null. If `isCurrent` is false, the node has stopped responding.
+ * @typedef {{cluster: Cluster, ring: Ring, safety: ?Safety, storage: ?Storage, noVerdict: string,
+ *   isCurrent: boolean}} State
  */
 
 /**

@@ -1,7 +1,7 @@
 // Who causes the load, as /v1/cluster/usage reports it.
 /** @import {ClusterUsage, UsageCount, UsageRow} from "./types.js" */
 import { card, h, note, table } from "./dom.js";
-import { formatBytes, formatNumber, compareNames } from "./words.js";
+import { formatBytes, formatKey, formatNumber, compareNames } from "./words.js";
 
 const MAX_ROWS = 20;
 
@@ -57,6 +57,29 @@ export const repeatsAReport = (earlier, usage) =>
 /** @param {?ClusterUsage} earlier @param {ClusterUsage} usage */
 export function bucketsCard(earlier, usage) {
   const rate = ratesBetween(earlier, usage);
+  const buckets = [...Map.groupBy(usage.rows, bucketLabel)].map(([label, rows]) => {
+    const sum = (/** @type {(row: UsageRow) => number} */ figure) => rows.reduce((all, row) => all + figure(row), 0);
+    const sumRates = (/** @type {Parameters<typeof rate>[1]} */ metric) => sum((row) => rate(row, metric));
+    const [requests, failures, bytes] = [sumRates("requests"), sumRates("failures"), sumRates("bytes")];
+    return { label, requests, failures, bytes, total: sum(totalOf) };
+  });
+  const cells = buckets
+    .sort((first, second) => second.requests - first.requests || second.total - first.total)
+    .slice(0, MAX_ROWS)
+    .map(({ label, requests, failures, bytes, total }) => [
+      name(label),
+      ...(earlier ? [formatNumber(requests), formatNumber(failures), formatBytes(bytes)] : ["–", "–", "–"]),
+      formatNumber(total),
+    ]);
+  return (
+    cells.length > 0 &&
+    card("Busiest buckets", table("Load by bucket", ["Bucket", "Per second", "Failed/s", "Data/s", "Total"], cells))
+  );
+}
+
+/** @param {?ClusterUsage} earlier @param {ClusterUsage} usage */
+export function callersCard(earlier, usage) {
+  const rate = ratesBetween(earlier, usage);
   const rows = usage.rows
     .toSorted((first, second) => rate(second, "requests") - rate(first, "requests"))
     .filter((row, index) => index < MAX_ROWS || row.lowered);
@@ -98,7 +121,7 @@ export function hotKeysCard({ keys }) {
     .slice(0, MAX_ROWS)
     .map((key) => [
       name(bucketLabel(key)),
-      name(key.key),
+      name(formatKey(key.key)),
       formatNumber(key.readsPerSecond),
       formatNumber(key.writesPerSecond),
       `${formatNumber(key.sharePercent)} %`,

@@ -1,6 +1,6 @@
 // Reads and writes the values of ordinary and strong keys.
 /** @import {Bucket} from "./types.js" */
-import { sendChecked, pathOf, parseProblem, send } from "./api.js";
+import { Problem, sendChecked, pathOf, parseProblem, send } from "./api.js";
 
 /**
  * @typedef {object} Value
@@ -95,6 +95,9 @@ function parseSiblings(document) {
   });
 }
 
+/** A proxy that compresses the response puts W/ before the tag. @param {Headers} headers */
+export const versionOf = (headers) => headers.get("ETag")?.replace(/^W\//, "") ?? null;
+
 /** @param {Bucket} bucket @param {Response} response @returns {Promise<KeyState>} */
 export async function parseKeyState(bucket, response) {
   const context = response.headers.get("Coterie-Context");
@@ -111,8 +114,7 @@ export async function parseKeyState(bucket, response) {
     new Uint8Array(await response.arrayBuffer()),
   );
   value.expiresAt = response.headers.get("Coterie-Expires") ?? undefined;
-  // A proxy that compresses the response puts W/ before the tag.
-  return { values: [value], context, version: response.headers.get("ETag")?.replace(/^W\//, "") ?? null };
+  return { values: [value], context, version: versionOf(response.headers) };
 }
 
 /** The editor replaces what it has read. */
@@ -122,22 +124,45 @@ const READ_HEADERS = { ...ACCEPT_OBJECT_DOCUMENT, "Coterie-Overlap": "true" };
 export const readKey = async (bucket, key) =>
   parseKeyState(bucket, await send(pathOf(bucket, key), { headers: bucket.strong ? {} : READ_HEADERS }));
 
+/** @param {Value} value @param {Value} other */
+export const haveSameBytes = ({ bytes }, { bytes: otherBytes }) =>
+  bytes && otherBytes
+    ? bytes.length === otherBytes.length && bytes.every((byte, index) => byte === otherBytes[index])
+    : bytes === otherBytes;
+
+/**
+ * Returns the header that keeps the expiry of an edited value, or the latest one of merged siblings. A displayed expiry
+ * is read again, because it may have been renewed or have passed. A strong key's version already guards against that.
+ * @param {Bucket} bucket @param {string} key @param {Value[]} sources the values that the write continues
+ * @returns {Promise<Record<string, string>>}
+ */
+async function keptExpiry(bucket, key, sources) {
+  if (sources.length === 0) return {};
+  if (!bucket.strong && sources.every((source) => source.expiresAt)) {
+    const { values } = await readKey(bucket, key);
+    const current = values.filter((value) => sources.some((source) => haveSameBytes(source, value)));
+    if (current.length === 0) throw new Problem(412, "The value has expired or was replaced.");
+    sources = current;
+  }
+  const latestExpiry = sources.flatMap((source) => source.expiresAt ?? []).sort()[sources.length - 1];
+  return latestExpiry ? { "Coterie-Expires": latestExpiry } : { "Coterie-TTL": "none" };
+}
+
 /**
  * Replaces only the values in `keyState`. A concurrent write survives as a sibling or, for a strong key, causes this
- * write to be rejected. Editing a value keeps its expiry time, and merging siblings uses their latest expiry time.
+ * write to be rejected. Throws a Problem with the status 412 if `keyState` is too outdated for the write.
  * @param {Bucket} bucket @param {string} key @param {KeyState} keyState @param {?Value} value null deletes the key
  * @param {string} [ttl] a time to live that replaces the expiry
  */
-export function writeKey(bucket, key, keyState, value, ttl = "") {
+export async function writeKey(bucket, key, keyState, value, ttl = "") {
   /** @type {Record<string, string>} */
-  const headers = value?.bytes ? { "Content-Type": value.type } : {};
-  const expirySources = value?.dot ? [value] : keyState.values.filter((sibling) => sibling.bytes);
-  if (value?.bytes && ttl) {
-    headers["Coterie-TTL"] = ttl;
-  } else if (value?.bytes && expirySources.length > 0) {
-    const expiryTimes = expirySources.flatMap((sibling) => sibling.expiresAt ?? []).sort();
-    const latestExpiry = expiryTimes[expirySources.length - 1];
-    headers[latestExpiry ? "Coterie-Expires" : "Coterie-TTL"] = latestExpiry ?? "none";
+  const headers = {};
+  if (value?.bytes) {
+    const sources = value.dot ? [value] : keyState.values.filter((sibling) => sibling.bytes);
+    Object.assign(headers, ttl ? { "Coterie-TTL": ttl } : await keptExpiry(bucket, key, sources));
+    headers["Content-Type"] = value.type;
+    // A new key has no context, and the bucket's default could then replace a value that was never displayed.
+    if (!bucket.strong) headers["Coterie-Overwrite"] = "false";
   }
   if (keyState.context) headers["Coterie-Context"] = keyState.context;
   if (bucket.strong) headers[keyState.version ? "If-Match" : "If-None-Match"] = keyState.version ?? "*";

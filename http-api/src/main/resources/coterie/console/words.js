@@ -1,5 +1,5 @@
 // Formats numbers, roles and member names for display.
-/** @import {Cluster, Verdict} from "./types.js" */
+/** @import {Cluster, PlannedChange, Verdict} from "./types.js" */
 import { h } from "./dom.js";
 
 export const COLOUR_COUNT = 8;
@@ -32,6 +32,41 @@ export function formatDuration(seconds) {
   if (seconds < 120) return `${Math.max(0, Math.round(seconds))} s`;
   return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
+
+/** Matches a name whose beginning, end or characters could not be told from the screen. */
+const AMBIGUOUS_NAME = /^["\s]|\s$|\s\s|[^\S ]|[\p{C}\p{Default_Ignorable_Code_Point}]/u;
+
+/** Stands for the byte 0 while a key is formatted. A lone surrogate occurs in no key. */
+const FIRST_BYTE_MARK = 0xdc00;
+
+/**
+ * Quotes a name that could look like another, and spells out its spaces and invisible characters.
+ * @param {string} name
+ */
+export function formatName(name) {
+  if (!AMBIGUOUS_NAME.test(name)) return name;
+  const escaped = name.replace(/["\\␣\s\p{C}\p{Default_Ignorable_Code_Point}]/gu, (character) => {
+    const code = character.codePointAt(0) ?? 0;
+    if (code >> 8 === FIRST_BYTE_MARK >> 8) return `\\x${(code & 0xff).toString(16).padStart(2, "0")}`;
+    return { " ": "␣", '"': '\\"', "\\": "\\\\" }[character] ?? `\\u{${code.toString(16)}}`;
+  });
+  return `"${escaped}"`;
+}
+
+/** @param {string} key as in a listing */
+export const formatKey = (key) =>
+  formatName(
+    key.replace(/%([0-9A-F]{2})/gi, (_, hex) =>
+      hex === "25" ? "%" : String.fromCharCode(FIRST_BYTE_MARK + parseInt(hex, 16)),
+    ),
+  );
+
+/** Quotes the text, if necessary, so that a shell reads it as one argument. @param {string} text */
+export const shellQuote = (text) => (/^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+
+/** Such as "replace n2 by n5". @param {PlannedChange} change */
+export const describeChange = ({ kind, member, by }) =>
+  `${kind} ${member.replaceAll(",", ", ")}${by ? ` by ${by}` : ""}`;
 
 /** @type {Record<string, string>} */
 const PERMISSIONS = { read: "read", write: "read and write", admin: "administer", backup: "back up" };

@@ -15,6 +15,7 @@ import java.util.function.BooleanSupplier;
 import java.util.logging.Level;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.openqa.selenium.Alert;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
@@ -43,7 +44,7 @@ public final class Browser implements AutoCloseable {
                 .filter((node) => node instanceof Text).map((node) => node.data).join("");
             return [...(document.querySelector("dialog[open]") ?? document)
                 .querySelectorAll("a, button, input, select, textarea, summary, [role=slider]")]
-                .find((one) => name(one).trim() === arguments[0] && !one.disabled);
+                .find((one) => name(one).trim() === arguments[0] && !one.disabled && one.ariaDisabled !== "true");
             """;
 
     public enum InputDevice {
@@ -183,6 +184,32 @@ public final class Browser implements AutoCloseable {
         driver.switchTo().alert().accept();
     }
 
+    /** Declines a confirmation, and returns its question. */
+    public String decline() {
+        Alert alert = driver.switchTo().alert();
+        String question = alert.getText();
+        alert.dismiss();
+        return question;
+    }
+
+    /**
+     * Passes the page's requests through a function, until the next page load.
+     *
+     * @param function JavaScript that takes the path, the request, and a function that sends it
+     */
+    public void interceptRequests(String function) {
+        runScript(
+                """
+                window.realFetch ??= fetch;
+                window.fetch = async (path, request) => (%s)(path, request, () => realFetch(path, request));
+                """
+                        .formatted(function));
+    }
+
+    public void stopIntercepting() {
+        runScript("window.fetch = realFetch");
+    }
+
     /** Returns the page's visible text, with whitespace collapsed. */
     public String text() {
         return String.valueOf(runScript("return document.body.innerText"))
@@ -260,7 +287,7 @@ public final class Browser implements AutoCloseable {
 
     /** Saves a full-page screenshot for the documentation. */
     public void saveDocsScreenshot(String name) throws IOException {
-        fitPage(2_000);
+        fitPage(2_200);
         runScript("document.activeElement.blur(); scrollTo(0, 0)");
         save(ROOT.resolve("docs/console").resolve(name + ".png"));
     }

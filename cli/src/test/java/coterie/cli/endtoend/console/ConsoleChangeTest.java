@@ -45,8 +45,15 @@ class ConsoleChangeTest {
             try (NodeUnderTest standby = join(browser, directory)) {
                 assertThat(standby.nextLine()).startsWith("ready");
                 browser.awaitText("n4 standby");
+                browser.press("Replace n2");
+                browser.press("Show the plan");
+                browser.awaitText("n2 hands over its data");
                 cluster.kill(1);
                 browser.awaitText("Degraded.*n2 active, unreachable");
+                browser.press("Begin the change");
+                browser.awaitText(
+                        "The plan has changed, so nothing has begun.*n2 hands over nothing");
+                browser.press("Close");
 
                 startAndCancelChangeBlockedByDeadNode(browser);
 
@@ -56,7 +63,8 @@ class ConsoleChangeTest {
                 assertThat(cluster.run(0, "status").assertSuccess()).doesNotContain("under way");
                 browser.assertAccessible("plan");
                 browser.press("Begin the change");
-                browser.awaitText("Safe 3 members.*n2 no longer a member.*n4 active");
+                browser.awaitText(
+                        "Safe 3 members.*n2 no longer a member.*n4 active.*Ended: replace n2 by n4");
                 assertThat(cluster.run(0, "get", "carts", "ann", "--replica", "n4").assertSuccess())
                         .isEqualTo("tea");
             }
@@ -95,6 +103,70 @@ class ConsoleChangeTest {
 
             browser.awaitText("n3 is reachable: use leave");
         }
+    }
+
+    @Test
+    void twoDeadMembersAreRemovedTogetherButNoneByANodeThatIsCutOff(@TempDir Path directory)
+            throws Exception {
+        try (Browser browser = new Browser();
+                EmbeddedCluster cluster =
+                        new EmbeddedCluster(
+                                        directory,
+                                        5,
+                                        new SettingSources().flag(Setting.RING_LEASE, "3s"))
+                                .awaitClusterId()) {
+            browser.open(cluster.url(0) + "/#change");
+            browser.awaitText("Safe 5 members");
+            cluster.kill(3);
+            cluster.kill(4);
+            browser.awaitControl("Remove n5");
+            beginAndCancelBlockedRemoval(browser);
+
+            browser.press("Remove n4");
+            browser.press("Also remove n5, which is unreachable too");
+            browser.press("Show the plan");
+            browser.awaitText("The change: remove n4, n5");
+            browser.assertAccessible("remove-two");
+            browser.press("Begin the change");
+            browser.awaitText("Safe 3 members.*--id n6 .*Ended: remove n4, n5");
+
+            // To n1, this is the same as a network partition.
+            cluster.kill(1);
+            cluster.kill(2);
+            browser.awaitText("Cut off 3 members.*n2 active, unreachable.*n3 active, unreachable");
+            assertThat(browser.hasControl("Remove n2")).isFalse();
+            browser.press("Safety");
+            browser.awaitText("on this node This node, n1, is cut off.*Ask another member: n2, n3");
+            assertThat(browser.text()).doesNotContain("unavailable", "Restart it");
+            assertThat(browser.awaitControl("n2").getDomAttribute("href"))
+                    .isEqualTo(cluster.url(1) + "/#safety");
+            browser.assertAccessible("cut-off");
+            assertThat(browser.consoleErrors()).isEmpty();
+        }
+    }
+
+    private static void beginAndCancelBlockedRemoval(Browser browser) {
+        browser.press("Remove n4");
+        browser.press("Show the plan");
+        browser.awaitText("the removal would wait for n5");
+        browser.press(
+                "Begin even if it must wait for another unreachable member (--allow-blocked)");
+        browser.press("Show the plan");
+        browser.awaitText("will be copied");
+        assertThat(browser.text()).doesNotContain("stays available");
+        browser.press("Begin the change");
+        browser.awaitText(
+                "Waiting for n5.*cancel the change, and remove all dead members together");
+
+        browser.press("Safety");
+        browser.awaitText("n4 is being removed as dead");
+        assertThat(browser.text()).doesNotContain("Every replica is reachable");
+
+        browser.press("Change");
+        browser.press("Cancel the change");
+        browser.awaitText("To be undone: remove n4");
+        browser.press("Undo the change");
+        browser.awaitText("Undone: remove n4");
     }
 
     @Test
@@ -148,5 +220,7 @@ class ConsoleChangeTest {
         browser.awaitText("In progress: set n4.*Waiting for n2 to (copy|compare)");
         browser.assertAccessible("change");
         browser.press("Cancel the change");
+        browser.press("Undo the change");
+        browser.awaitText("Undone: set n4");
     }
 }

@@ -62,4 +62,17 @@ abstract class ConsoleFixture {
     void open(String view) {
         browser.open(cluster.url(0) + "/#" + view);
     }
+
+    /** Asserts that no table on the page is wider than a phone. */
+    void assertNoTableScrollsSideways() {
+        browser.onEachScreen(() ->
+                assertThat(
+                                browser.runScript(
+                                        """
+                                        return [...document.querySelectorAll(".scroll")]
+                                          .filter((panel) => panel.scrollWidth > panel.clientWidth)
+                                          .map((panel) => panel.ariaLabel).join();
+                                        """))
+                        .isEqualTo(""));
+    }
 }

@@ -6,7 +6,9 @@ import coterie.cli.options.KeyParameters;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.client.Codec;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,6 +60,7 @@ class ConsoleKeysTest extends ConsoleFixture {
                 .doesNotContain("1234567890123");
         browser.press(
                 "Keep only this, sibling " + (browser.text(".sibling").contains("98765") ? 1 : 2));
+        browser.confirm();
         browser.awaitText("Written. One value");
         assertThat(get("kv/lists/shopping")).isEqualTo("200 [ 98765432109876543210.0 ]\n");
     }
@@ -164,7 +167,8 @@ class ConsoleKeysTest extends ConsoleFixture {
                 "text/plain; charset=utf-8",
                 HEBREW + " 1!");
 
-        openKey("odd", "<b>a/../b+100%25%FF");
+        String oddKey = "\"<b>a/../b+100%\\xff\"";
+        openKey("odd", oddKey);
         browser.awaitText(Pattern.quote(XSS_PAYLOAD));
         assertThat(
                         browser.runScript(
@@ -179,7 +183,7 @@ class ConsoleKeysTest extends ConsoleFixture {
                 .isEqualTo("rtl");
         browser.type("Key prefix", "<b>a/../b+");
         PartitionableCluster.await("the other key is gone", () -> !browser.hasControl(HEBREW));
-        browser.awaitControl("<b>a/../b+100%25%FF");
+        browser.awaitControl(oddKey);
     }
 
     @Test
@@ -214,6 +218,10 @@ class ConsoleKeysTest extends ConsoleFixture {
         assertThat(get("strong/accounts/ada")).isEqualTo("200 70");
 
         browser.press("Write");
+        assertThat(browser.decline()).contains("ada has changed since you opened it");
+        assertThat(get("strong/accounts/ada")).isEqualTo("200 70");
+        browser.press("Write");
+        browser.confirm();
         browser.awaitText("Written");
         assertThat(get("strong/accounts/ada")).isEqualTo("200 90");
         browser.press("Delete");
@@ -279,5 +287,210 @@ class ConsoleKeysTest extends ConsoleFixture {
         browser.awaitText("In force on every member");
         assertThat(get("buckets/tuned"))
                 .contains("\"r\":1", "\"ttl\":\"90m\"", "\"overwrite\":true");
+    }
+
+    private void openByUrl(String bucket, String key) {
+        open("keys?bucket=" + bucket + "&key=" + key);
+        browser.awaitControl("New value");
+    }
+
+    private void request(String method, String path, Map<String, String> headers) {
+        byte[] body = method.equals("PUT") ? "old".getBytes(StandardCharsets.UTF_8) : null;
+        cluster.api(0).request(method, "/v1/kv/" + path, headers, body).requireSuccess();
+    }
+
+    private String header(String path, String name) {
+        return String.valueOf(cluster.api(0).get("/v1/kv/" + path).header(name));
+    }
+
+    @Test
+    void aSecondPressDoesNotDiscardAWriteThatAppearedAfterTheFirst() {
+        put("kv/twice/k", "text/plain", "first");
+        put("kv/twice/k", "text/plain", "second");
+        openByUrl("twice", "k");
+        browser.awaitText("2 siblings");
+        request(
+                "PUT",
+                "twice/k",
+                Map.of("Coterie-Overwrite", "true", "Content-Type", "text/plain"));
+        browser.press("Keep only this, sibling 1");
+        browser.confirm();
+        browser.awaitText("Written. 2 siblings");
+
+        browser.runScript(
+                """
+                document.querySelector(".sibling button")
+                  .dispatchEvent(new MouseEvent("click", { detail: 2, bubbles: true }));
+                """);
+        browser.press("Keep only this, sibling 1");
+
+        assertThat(browser.decline()).contains("k has changed since you opened it");
+        assertThat(get("kv/twice/k")).startsWith("300").contains("old");
+    }
+
+    @Test
+    void keepingOnlyATombstoneAsksBeforeItDeletes() {
+        put("kv/buried/k", "text/plain", "first");
+        String context = header("buried/k", "Coterie-Context");
+        put("kv/buried/k", "text/plain", "second");
+        request("DELETE", "buried/k", Map.of("Coterie-Context", context));
+        openByUrl("buried", "k");
+        browser.awaitText("This sibling is a tombstone");
+
+        browser.press(
+                "Keep only this, sibling "
+                        + (browser.text(".sibling").contains("tombstone") ? 1 : 2));
+
+        assertThat(browser.decline()).startsWith("Delete k?");
+    }
+
+    @Test
+    void anEditKeepsTheCurrentExpiryOrIsRejected() {
+        request("PUT", "renewed/k", Map.of("Coterie-TTL", "1h", "Content-Type", "text/plain"));
+        openByUrl("renewed", "k");
+        request("PATCH", "renewed/k", Map.of("Coterie-Expires", "2099-01-01T00:00:00Z"));
+        browser.type("New value", "edited");
+        browser.press("Write");
+        browser.awaitText("Written. One value");
+        assertThat(header("renewed/k", "Coterie-Expires")).startsWith("2099");
+
+        request("PATCH", "renewed/k", Map.of("Coterie-Expires", "2020-01-01T00:00:00Z"));
+        browser.type("New value", "too late");
+        browser.press("Write");
+
+        browser.awaitText("There is no value.*it has expired, so nothing was written");
+        assertThat(browser.awaitControl("New value").getDomProperty("value")).isEqualTo("too late");
+    }
+
+    @Test
+    void typedNamesAreLiteralAndSimilarKeysLookDifferent() {
+        for (String key : List.of("a%20b", "a%2520b", "a%20%20b", "a%20b%20", "100%25")) {
+            put("kv/literal/" + key, "text/plain", "v");
+        }
+        open("keys?bucket=literal");
+        browser.type("Key", "a%20b" + Keys.ENTER);
+        browser.press("Delete");
+        browser.confirm();
+        browser.awaitText("Deleted");
+
+        assertThat(get("kv/literal/a%2520b")).startsWith("404");
+        assertThat(get("kv/literal/a%20b")).startsWith("200");
+        browser.awaitText("\"a␣␣b\" 1 B.* a b 1 B.*\"a␣b␣\" 1 B.* a%20b deleted");
+        browser.type("Key prefix", "100%");
+        browser.awaitText("Last modified 100% 1 B [^a]*Drop these keys");
+    }
+
+    @Test
+    void creatingAKeyKeepsAConcurrentWriteInABucketThatOverwrites() {
+        put("buckets/replacing", "application/json", "{\"overwrite\":true}");
+        openByUrl("replacing", "k");
+        put("kv/replacing/k", "text/plain", "theirs");
+
+        browser.type("New value", "mine");
+        browser.press("Write");
+
+        browser.awaitText("Written. 2 siblings");
+    }
+
+    @Test
+    void aSlowWriteShowsBusyButtonsAndKeepsWhatIsTypedMeanwhile() {
+        openByUrl("slow", "k");
+        browser.interceptRequests(
+                """
+                (path, request, send) =>
+                  request.method === "PUT" ? new Promise((resolve) => (window.release = resolve)).then(send) : send()
+                """);
+        browser.type("New value", "first");
+        browser.press("Write");
+        browser.type("New value", "second");
+        assertThat(browser.hasControl("Write")).isFalse();
+
+        browser.stopIntercepting();
+        browser.runScript("release()");
+        browser.awaitText("Written. One value. Your later edits are not written yet.* first");
+        browser.press("Write");
+
+        browser.awaitText("Written. One value. text/plain.* second");
+        assertThat(get("kv/slow/k")).isEqualTo("200 second");
+    }
+
+    @Test
+    void aDraftSurvivesOtherViewsAndKeys() {
+        openByUrl("carts", "bob");
+        browser.type("New value", "draft");
+
+        browser.press("Safety");
+        browser.press("Keys");
+        assertThat(browser.awaitControl("New value").getDomProperty("value")).isEqualTo("draft");
+        browser.press("cem");
+        browser.awaitText("cem One value");
+        browser.press("bob");
+        browser.awaitText("bob One value");
+
+        assertThat(browser.awaitControl("New value").getDomProperty("value")).isEqualTo("draft");
+        assertThat(
+                        browser.runScript(
+                                "return dispatchEvent(new Event('beforeunload', { cancelable: true }))"))
+                .as("the page may be left without a question")
+                .isEqualTo(false);
+    }
+
+    @Test
+    void theOutcomeIsThatOfTheLatestWrite() {
+        put("kv/outcomes/k", "text/plain", "first");
+        openByUrl("outcomes", "k");
+        browser.interceptRequests(
+                """
+                (path, request, send) =>
+                  path.endsWith("outcomes/k") && !request.method ? Promise.reject(new TypeError()) : send()
+                """);
+        browser.type("New value", "second");
+        browser.press("Write");
+        browser.awaitText("Written. One value.* second .*could not be read again");
+        browser.stopIntercepting();
+        browser.type("New value", "third");
+        browser.press("Write");
+        browser.awaitText("Written. One value.* third");
+        assertThat(get("kv/outcomes/k")).isEqualTo("200 third");
+
+        browser.type("Time to live", "soon");
+        browser.press("Write");
+
+        browser.awaitText("1s to 36500d");
+        assertThat(browser.text()).doesNotContain("Written.");
+    }
+
+    @Test
+    void aValueThatContradictsItsTypeIsNotWrittenSilently() {
+        openByUrl("carts", "dora");
+        browser.type("New value", "[tea");
+        browser.press("Write");
+        assertThat(browser.decline()).contains("not valid JSON");
+
+        browser.type("Content type", "text/ж");
+        browser.press("Write");
+
+        browser.awaitText("Content-Type cannot contain 'ж', so nothing was sent");
+    }
+
+    @Test
+    void loadedRowsSurviveAFailedPageAndAWrite() {
+        for (int i = 10; i < 40; i++) {
+            put("kv/paged/k" + i, "text/plain", "v");
+        }
+        openByUrl("paged", "k11x");
+        browser.awaitControl("k34");
+        browser.interceptRequests(
+                "(path, request, send) => path.includes('after=') ? Promise.reject(new TypeError()) : send()");
+        browser.press("More keys");
+        browser.awaitText("k10 .* k34 .*not responding");
+        browser.stopIntercepting();
+        browser.press("More keys");
+        browser.awaitControl("k39");
+
+        browser.type("New value", "new");
+        browser.press("Write");
+
+        browser.awaitText("k11 1 B [^k]*k11x 3 B [^k]*k12 .* k39 1 B");
     }
 }

@@ -14,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -248,7 +250,8 @@ class ConsoleTest extends ConsoleFixture {
         browser.press("Read");
 
         browser.awaitText(
-                "Read cup 1; responses from.*n1 primary cup 1 cup 1 unchanged( n. primary nothing cup 1 repaired){2}");
+                "Read cup 1; responses from.*n1 primary cup 1 cup 1 unchanged"
+                        + "( n. primary nothing cup 1 has received what the read returned){2}");
     }
 
     @Test
@@ -271,11 +274,13 @@ class ConsoleTest extends ConsoleFixture {
                             + dead
                             + " ok.*"
                             + fallback
-                            + " fallback nothing cup 1 stores it as a hint");
+                            + " fallback nothing cup 1 stored it as a hint for "
+                            + dead);
             browser.assertAccessible("trial");
             browser.choose("Quorum type", "strict");
             browser.press("Write");
-            browser.awaitText("503: .*nothing was written");
+            browser.awaitText("503: .*nothing was written.*What happened");
+            assertThat(browser.text()).doesNotContain("stored it");
             browser.press("Load");
             browser.awaitText(dead + " unreachable");
             browser.press("Safety");
@@ -293,7 +298,8 @@ class ConsoleTest extends ConsoleFixture {
         }
 
         browser.press("Try N, R, W");
-        browser.awaitText(dead + " primary no response cup 1 caught up after the response");
+        browser.awaitText(dead + " primary no response cup 1 ");
+        assertThat(browser.text()).doesNotContain("has the write", "has received");
         browser.press("Safety");
         browser.press("Start anti-entropy repair on this node");
         browser.awaitText(
@@ -330,13 +336,22 @@ class ConsoleTest extends ConsoleFixture {
         browser.type("Bucket (optional)", "prices");
         browser.press("Advise");
         browser.awaitText(
-                "coterie bucket prices --r 1 --w quorum --quorum strict.*How stale are real reads");
+                "coterie bucket prices --r 1 --w quorum --quorum strict --url "
+                        + cluster.url(0)
+                        + " .*How stale are real reads");
         browser.assertAccessible("advisor");
+        browser.type("Bucket (optional)", "no name" + Keys.ENTER);
+        browser.awaitText("400: ");
+        assertThat(browser.text()).doesNotContain("coterie bucket");
         browser.press("Safety");
         browser.awaitText("would stop writes: the bucket 'prices'");
         cluster.api(0).request("DELETE", "/v1/buckets/prices", Map.of(), null).requireSuccess();
         cluster.awaitSafe();
 
+        assertLoadViewShowsTraffic();
+    }
+
+    private void assertLoadViewShowsTraffic() throws IOException {
         browser.press("Load");
         PartitionableCluster.await(
                 "n2 shows reads",
@@ -356,6 +371,14 @@ class ConsoleTest extends ConsoleFixture {
                                 && browser.text().contains("carts <img src=x>"));
         browser.awaitText("carts anonymous write 1 of 3, strict \\*");
         assertLongKeyLeavesTheFiguresInView();
+        PartitionableCluster.await(
+                "the busiest bucket comes first",
+                () ->
+                        get("kv/carts/ann").startsWith("200")
+                                && browser.text()
+                                        .contains(
+                                                "Busiest buckets Bucket Per second Failed/s Data/s Total carts "));
+        assertNoTableScrollsSideways();
         browser.assertAccessible("load");
     }
 
@@ -423,7 +446,9 @@ class ConsoleTest extends ConsoleFixture {
         browser.press("To the end");
         browser.awaitText("Step 34 of 34.*Outcome");
         browser.awaitControl("Step").sendKeys(Keys.ARROW_LEFT);
-        browser.awaitText("Step 33 of 34");
+        browser.awaitText("becomes the leader.*Step 33 of 34");
+        assertThat(browser.text()).doesNotContain("ELECTED");
+        assertNoTableScrollsSideways();
         browser.assertAccessible("protocols");
     }
 
@@ -483,6 +508,9 @@ class ConsoleTest extends ConsoleFixture {
                     "At risk.*Signed in as shop · may read pri\\*.*requires the role write:prices");
             assertThat(browser.text()).doesNotContain("salaries");
             assertThat(browser.hasControl("Write")).isFalse();
+            browser.press("Try N, R, W");
+            browser.press("Read");
+            browser.awaitText("403: .*n1 primary not permitted not permitted");
             browser.press("Change");
             browser.awaitText("Changes require the admin role");
             assertThat(browser.hasControl("Leave n1")).isFalse();
@@ -490,7 +518,171 @@ class ConsoleTest extends ConsoleFixture {
             browser.press("Sign out");
             browser.type("Token", admin + Keys.ENTER);
             browser.awaitControl("Leave n1");
+            browser.press("Safety");
+            browser.awaitText("At risk.* via n1 .*n1 yes");
         }
-        browser.awaitText("This node is not responding");
+        browser.awaitText("There is no verdict. n1, which serves this page, .*not responding");
+        assertThat(browser.text()).doesNotContain("At risk", "n1 yes");
+    }
+
+    @Test
+    void aFailingOrHangingReportHidesNoOther() {
+        open("ring");
+        browser.awaitText("n4 default active 8 1 \\S+ test");
+        browser.interceptRequests(
+                """
+                async (path, request, send) => {
+                  if (path.endsWith("load")) return new Promise(() => {});
+                  if (path.endsWith("storage")) return Response.json({ detail: "no disk" }, { status: 500 });
+                  if (!path.endsWith("safety")) return send();
+                  return Response.json({ ...(await (await send()).json()), verdict: "unknown" });
+                }
+                """);
+
+        browser.awaitText(
+                "Unknown 4 members.* – – – – .*The storage report has failed. 500: no disk");
+    }
+
+    @Test
+    void aLookupFollowsItsBucket() {
+        String key =
+                IntStream.range(0, 1_000)
+                        .mapToObj(number -> "k" + number)
+                        .filter(name ->
+                                !preferenceList("carts", name)
+                                        .get("partition")
+                                        .equals(preferenceList("other", name).get("partition")))
+                        .findFirst()
+                        .orElseThrow();
+        open("ring");
+        browser.awaitControl("ada");
+        browser.type("Bucket", "other");
+        browser.type("Key", key);
+        browser.awaitText(
+                key + " is in partition " + preferenceList("other", key).get("partition") + "\\.");
+
+        browser.type("Bucket", "carts");
+
+        browser.awaitText(placementText(key));
+    }
+
+    @Test
+    void trialViewCallsNoOrdinaryCopyAHint() {
+        open("try");
+        browser.type("Key", keyOfFirstNode("cocoa-"));
+        browser.choose("Write quorum (W)", "3");
+        browser.press("Write");
+        browser.awaitText("( n. primary [a-z ]+ cup 1 stored it){3}");
+
+        browser.choose("Replicas (N)", "1");
+        browser.press("Write");
+
+        browser.awaitText(
+                "cup 2 stored it( n. fallback (cup 1 cup 1 unchanged|no response cup 1)){2}");
+        assertThat(browser.text()).doesNotContain("hint");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"strict, 'stored it, and'", "sloppy, stored it as"})
+    void followingTheTipShowsAHintAndItsDelivery(String quorum, String stored) throws Exception {
+        open("try");
+        browser.choose("Quorum type", quorum);
+        browser.awaitText("kill n\\d");
+        Matcher tip = Pattern.compile("kill n(\\d)").matcher(browser.text());
+        assertThat(tip.find()).isTrue();
+        String dead = "n" + tip.group(1);
+        int node = Integer.parseInt(tip.group(1)) - 1;
+        cluster.kill(node);
+        try {
+            for (int other = 0; other < 4; other++) {
+                int observer = other;
+                PartitionableCluster.await(
+                        "every coordinator has noticed",
+                        () ->
+                                observer == node
+                                        || !cluster.api(observer)
+                                                .getJson("/v1/cluster")
+                                                .at("/members/" + node + "/reachable")
+                                                .asBoolean());
+            }
+            browser.press("Write");
+            browser.awaitText(stored + " a hint for " + dead);
+            assertThat(browser.text()).doesNotContain("delivered");
+        } finally {
+            cluster.start(node);
+        }
+
+        browser.awaitText("a hint for " + dead + ", since delivered");
+        browser.awaitText(dead + " primary no response cup 1 has the write now");
+        cluster.awaitSafe();
+    }
+
+    @Test
+    void advisorForgetsTheChecksFromBeforeAChangeOfTheQuorum() {
+        cluster.run(0, "bucket", "loose", "--quorum", "sloppy").assertSuccess();
+        put("kv/loose/k", "text/plain", "v");
+        open("advisor");
+        browser.type("Bucket (optional)", "loose");
+        PartitionableCluster.await(
+                "a read is checked",
+                () ->
+                        get("kv/loose/k").startsWith("200")
+                                && get("cluster/staleness").contains("\"bucket\":\"loose\""));
+        browser.press("Advise");
+        browser.awaitText("loose, R = 2 .as sent.");
+
+        cluster.run(0, "bucket", "loose", "--quorum", "strict").assertSuccess();
+
+        PartitionableCluster.await(
+                "the checks are gone", () -> !get("cluster/staleness").contains("\"loose\""));
+        browser.press("Advise");
+        browser.awaitText("'loose' looks idle");
+        assertThat(browser.text()).doesNotContain("loose, R = 2");
+    }
+
+    @Test
+    void protocolsLoadOnceTheNodeRespondsAgain() {
+        open("change");
+        browser.awaitControl("Leave n4");
+        assertNoTableScrollsSideways();
+        browser.interceptRequests("() => Promise.reject(new TypeError())");
+        browser.press("Protocols");
+        browser.awaitText("not responding");
+
+        browser.stopIntercepting();
+
+        browser.awaitText("Step 1 of");
+    }
+
+    @Test
+    void cancellingAJoinSaysThatTheIdIsUsedUp() {
+        open("change");
+        browser.awaitControl("Leave n4");
+        browser.interceptRequests(
+                """
+                async (path, request, send) => {
+                  const change = { kind: "join", member: "n5", step: "begin", cancelled: false, waitsFor: [] };
+                  if (path.endsWith("cancel?dryRun=true")) return Response.json({ change, cancelled: true, moves: [] });
+                  if (!path.endsWith("cluster")) return send();
+                  return Response.json({ ...(await (await send()).json()), change });
+                }
+                """);
+
+        browser.press("Cancel the change");
+
+        browser.awaitText("n5 is removed from the cluster, and its id cannot be reused");
+    }
+
+    @Test
+    void goingBackClosesADialog() {
+        open("safety");
+        browser.press("Change");
+        browser.press("Leave n4");
+        browser.awaitText("Let n4 leave");
+
+        browser.runScript("history.back()");
+
+        browser.awaitText("Is my data safe");
+        assertThat(browser.text()).doesNotContain("Let n4 leave");
     }
 }

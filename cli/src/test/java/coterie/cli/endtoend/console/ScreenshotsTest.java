@@ -210,7 +210,7 @@ class ScreenshotsTest {
         browser.press("Write");
         // The README and console.md name these nodes.
         browser.awaitText(
-                "n4 primary.*n2 primary.*n3 primary.*n1 fallback nothing espresso stores it as a hint");
+                "n4 primary.*n2 primary.*n3 primary.*n1 fallback nothing espresso stored it as a hint");
         browser.saveDocsScreenshot("trial");
     }
 }
