@@ -5,23 +5,25 @@ from copy import copy
 from dataclasses import dataclass, replace
 from itertools import chain, repeat
 from threading import Event
+from time import time
 from typing import Any, Generic, TypeVar
-from uuid import uuid4
 
 import httpx
 
-from ._documents import Document, parse
+from ._documents import Document, Sibling, parse
 from ._errors import RETRIABLE, CoterieError, is_rejection, problem
 from ._keys import AsyncKeys, latest
 from ._request import AttemptTag
 from ._sender import OVERWRITE, RETRY_AFTER, Sender
-from ._values import Versioned
+from ._values import Versioned, with_origin
 
 T = TypeVar("T")
 
 MAX_PART_REQUESTS = 1000
 MAX_PART_BYTES = 1_000_000  # below the body limit of common proxies; a larger request is sent alone
 REQUESTS_PER_TIMEOUT = 256
+# A node keeps a request id for 10 minutes. The last of them is left for the resend itself.
+MAX_ID_AGE_SECONDS = 9 * 60
 HEADERS = {"Content-Type": "application/x-ndjson", OVERWRITE: "false"}
 
 
@@ -47,16 +49,19 @@ class BatchResult(Generic[T]):
         return self._entry
 
 
-@dataclass(frozen=True)
+@dataclass
 class Item:
     bucket: AsyncKeys[Any]
     result: BatchResult[Any]
     line: bytes
     value: object
+    content_type: str
     is_read: bool
     is_repeatable: bool  # if the bucket keeps siblings
     is_additive: bool  # a map update that only adds, so that its order among such updates is free
-    needs_id: bool  # an increment without a request id
+    increments: bool
+    # When the earliest attempt that may have applied was sent. A monotonic clock would stop during a suspension.
+    sent_at: float = 0
 
     def bucket_and_key(self) -> tuple[str, str]:
         return self.bucket.name, self.result.key
@@ -64,10 +69,14 @@ class Item:
     def commutes_with(self, other: "Item") -> bool:
         return (self.is_read and other.is_read) or (self.is_additive and other.is_additive)
 
-    def counting_once(self) -> "Item":
-        if not (self.needs_id and self.bucket._sender.may_resend):
-            return self
-        return replace(self, line=f'{{"id":"{uuid4()}",'.encode() + self.line[1:], needs_id=False)
+    def begin_attempt(self) -> bool:
+        """Fails an increment that a resend could count twice, and then returns False."""
+        if not self.is_unknown():
+            self.sent_at = time()
+        elif self.increments and time() - self.sent_at > MAX_ID_AGE_SECONDS:
+            detail = "the increment's outcome is unknown, and its request id is too old for a resend"
+            self.fail(CoterieError("id-expired", detail, 0, True), False)
+        return self.result.pending
 
     def has_succeeded(self) -> bool:
         return self.result._entry is not None
@@ -104,10 +113,11 @@ class Item:
 
     def _written(self, entry: Document) -> Versioned[Any]:
         expires_at = latest([entry.get("expiresAt")])
-        return Versioned(self.result.key, self.value, entry.get("context"), expires_at, "partialRead" in entry)
+        written = Versioned(self.result.key, self.value, entry.get("context"), expires_at, "partialRead" in entry)
+        return with_origin(written, [Sibling(b"", False, None, self.content_type)])
 
 
-async def send_batch(client: Sender, items: list[Item]) -> None:
+async def _send_round(client: Sender, items: list[Item]) -> None:
     for part in _parts(items):
         sender = client.with_headers(part[0].bucket._sender.headers)
         tag = AttemptTag() if any(item.is_repeatable for item in part) else None
@@ -127,7 +137,7 @@ async def flush_batch(client: Sender, items: list[Item]) -> None:
                 item.hold(cause)
             else:
                 ready.append(item)
-        await send_batch(client, ready)
+        await _send_round(client, ready)
         for item in ready:
             if item.result.pending and item.result.error:
                 held[item.bucket_and_key()] = item.result.error
@@ -168,6 +178,8 @@ def _parts(items: list[Item]) -> Iterator[list[Item]]:
 
 async def _send_part(sender: Sender, part: list[Item], tag: AttemptTag | None) -> list[Item]:
     """Records the results, and returns the requests to retry."""
+    if not (part := [item for item in part if item.begin_attempt()]):
+        return []
     resent = Event()
 
     async def may_resend() -> bool:
@@ -187,8 +199,8 @@ async def _send_part(sender: Sender, part: list[Item], tag: AttemptTag | None) -
     except CoterieError as error:
         if error.status == 413 and len(part) > 1 and not resent.is_set():
             # A proxy or a node may have a lower limit, which must fail only a request that exceeds it.
-            await send_batch(sender, part[: len(part) // 2])
-            await send_batch(sender, part[len(part) // 2 :])
+            await _send_round(sender, part[: len(part) // 2])
+            await _send_round(sender, part[len(part) // 2 :])
             return []
         for item in part:
             item.fail(error, resent.is_set())
@@ -217,17 +229,14 @@ async def _may_resend(sender: Sender, items: list[Item]) -> bool:
 
 
 async def _retries(sender: Sender, part: list[Item]) -> list[Item]:
-    """A request is not retried once a later one for its key has run, because that would reorder them."""
     try:
         may_resend = await _may_resend(sender, [item for item in part if item.is_unknown() and item.is_repeatable])
     except CoterieError:
         may_resend = False
-    retries, finished = [], set()
-    for item in reversed(part):
-        key, error = item.bucket_and_key(), item.result.error
-        is_safe = not item.is_unknown() or (may_resend and item.is_repeatable)
-        if error and error.status in RETRIABLE and is_safe and key not in finished:
-            retries.append(item)
-        else:
-            finished.add(key)
-    return retries[::-1]
+    return [
+        item
+        for item in part
+        if item.result.error
+        and item.result.error.status in RETRIABLE
+        and (not item.is_unknown() or (may_resend and item.is_repeatable))
+    ]

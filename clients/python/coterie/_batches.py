@@ -9,7 +9,7 @@ from time import monotonic
 from typing import Any, TypeVar
 
 from ._arguments import Duration, Expiry, expiry_fields, require
-from ._batch_sender import BatchResult, Item, flush_batch, send_batch
+from ._batch_sender import BatchResult, Item, flush_batch
 from ._blocking import run
 from ._blocking_buckets import Bucket, Keys, MapBucket
 from ._buckets import AsyncBucket, valid_seen
@@ -17,7 +17,6 @@ from ._documents import Document
 from ._errors import UnavailableError
 from ._keys import AsyncKeys
 from ._maps import AsyncMapBucket, MapUpdate
-from ._nodes import LOG
 from ._sender import Sender
 from ._values import JSON, MapValue, Versioned
 
@@ -27,7 +26,7 @@ ADDITIVE_FIELDS = {"id", "increment", "add", "enable"}
 
 
 class _Call(Future[None]):
-    """The end of a send or a flush, which threads and tasks can both wait for."""
+    """The end of a flush, which threads and tasks can both wait for."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -41,15 +40,10 @@ class _Requests:
     def __init__(self, sender: Sender) -> None:
         self._sender = sender
         self._lock = RLock()  # never held during an await; reentrant for a signal handler
-        # What was added since the last call, or was left by a flush.
+        # What was added since the last flush, or was left by it.
         self._items: list[Item] = []
         self._results: list[BatchResult[Any]] = []
-        # What the last send left.
-        self._failed: list[Item] = []
-        # A later write of these keys is not resent, because the repeated read would see it.
-        self._read_keys: set[tuple[str, str]] = set()
-        self._calls: set[_Call] = set()  # those that are running
-        self._has_warned = False
+        self._running: _Call | None = None
 
     def get(self, bucket: Keys[T] | AsyncKeys[T], key: str) -> BatchResult[T]:
         """Adds a read of an ordinary key or a map."""
@@ -59,7 +53,7 @@ class _Requests:
         self, bucket: Bucket[T] | AsyncBucket[T], seen: Versioned[T], value: T, *, expires: Expiry | None = None
     ) -> BatchResult[T]:
         """Adds a write that replaces what `seen` saw."""
-        return self._put(bucket, valid_seen(seen).key, value, expires, {"context": seen.version})
+        return self._put(bucket, valid_seen(seen).key, value, expires, {"context": seen.version}, seen)
 
     def add(
         self, bucket: Bucket[T] | AsyncBucket[T], key: str, value: T, *, expires: Expiry | None = None
@@ -98,20 +92,28 @@ class _Requests:
     ) -> BatchResult[MapValue]:
         """Adds an update of a map. Its result has no value.
 
-        After an unknown outcome, only another call repeats it. With `send`, its increments then need `once`.
+        After an unknown outcome, only another flush repeats it.
         """
         require("the bucket", bucket, (MapBucket, AsyncMapBucket), "the result of maps()")
         removals = dict(remove=remove, disable=disable, clear=clear)
-        update = MapUpdate(once, seen, increment=increment, add=add, assign=assign, enable=enable, **removals)
+        if once is False and increment:
+            once = (bucket._async if isinstance(bucket, MapBucket) else bucket)._sender.may_resend
+        update = MapUpdate(once, seen, expires, increment=increment, add=add, assign=assign, enable=enable, **removals)
         fields = update.changes | {"id": update.id or None, "context": update.context} | expiry_fields(expires)
-        return self._append(bucket, "update", key, fields if update.is_needed else None)
+        return self._append(bucket, "update", key, fields if update.changes else None)
 
     def _put(
-        self, bucket: Bucket[T] | AsyncBucket[T], key: str, value: T, expires: Expiry | None, fields: Document
+        self,
+        bucket: Bucket[T] | AsyncBucket[T],
+        key: str,
+        value: T,
+        expires: Expiry | None,
+        fields: Document,
+        seen: Versioned[T] | None = None,
     ) -> BatchResult[T]:
         require("the bucket", bucket, (Bucket, AsyncBucket), "the result of bucket()")
         source = bucket._async if isinstance(bucket, Bucket) else bucket
-        return self._append(source, "put", key, fields | source._value_fields(key, value, expires), value)
+        return self._append(source, "put", key, fields | source._value_fields(key, value, expires, seen), value)
 
     def _append(
         self, bucket: Keys[T] | AsyncKeys[T], op: str, key: str, fields: Document | None, value: T | None = None
@@ -129,34 +131,23 @@ class _Requests:
         given = {name: field for name, field in fields.items() if field is not None}
         line = JSON.encode({"op": op} | source._key_fields(key) | given) + b"\n"
         is_additive = op == "update" and ADDITIVE_FIELDS.issuperset(given)
-        needs_id = "increment" in given and "id" not in given
+        is_repeatable = source._sender.may_resend and op != "update" and "overwrite" not in fields
+        kind, increments = given.get("contentType", ""), "increment" in given
         result.pending = True
         with self._lock:
-            if op == "get":
-                self._read_keys.add((source.name, key))
-            is_unsafe = op == "update" or "overwrite" in fields or (source.name, key) in self._read_keys
-            is_repeatable = source._sender.may_resend and not is_unsafe
-            self._items.append(Item(source, result, line, value, op == "get", is_repeatable, is_additive, needs_id))
+            self._items.append(
+                Item(source, result, line, value, kind, op == "get", is_repeatable, is_additive, increments)
+            )
             self._results.append(result)
         return result
 
-    def _begin(self, call: _Call) -> None:
-        """The call has taken the batch's requests."""
-        self._items, self._results, self._failed, self._read_keys = [], [], [], set()
-        self._calls.add(call)
-
-    def _end(self, call: _Call) -> None:
-        self._calls.discard(call)
-        call.set_result(None)
-
-    async def _flush(self, timeout: Duration | None, wait_for: Wait) -> list[BatchResult[Any]]:
+    async def _flush(self, timeout: Duration | None, wait_for: Wait, or_fail: bool) -> list[BatchResult[Any]]:
         sender, call = self._sender.within(timeout), _Call()
         while True:
             with self._lock:
-                if not (earlier := next(iter(self._calls), None)):
-                    items = [item.counting_once() for item in self._failed + self._items]
-                    results = [item.result for item in self._failed] + self._results
-                    self._begin(call)
+                if not (earlier := self._running):
+                    items, results = self._items, self._results
+                    self._items, self._results, self._running = [], [], call
                     break
             await wait_for(earlier, _time_left(sender, []))
         has_results = False
@@ -164,6 +155,9 @@ class _Requests:
             await flush_batch(sender, items)
             if any(result.pending for result in results):
                 _time_left(sender, items)
+            if or_fail and (error := copy(next((result.error for result in results if result.error), None))):
+                error.may_have_applied = _may_have_applied(items)
+                raise error
             has_results = True
             return results
         finally:
@@ -172,40 +166,8 @@ class _Requests:
             with self._lock:
                 self._items = left + self._items
                 self._results = [item.result for item in left] + self._results
-                self._read_keys |= {item.bucket_and_key() for item in left if item.is_read}
-                self._end(call)
-
-    async def _send(self, timeout: Duration | None, or_fail: bool) -> list[BatchResult[Any]]:
-        sender, call = self._sender.within(timeout), _Call()
-        with self._lock:
-            items, results, dropped = self._items, self._results, self._failed
-            if not results:
-                items, results, dropped = dropped, [item.result for item in dropped], []
-            self._begin(call)
-        try:
-            self._drop(dropped)
-            await send_batch(sender, items)
-        finally:
-            with self._lock:
-                self._failed += [item for item in items if not item.has_succeeded()]
-                self._end(call)
-        if or_fail and (error := copy(next((result.error for result in results if result.error), None))):
-            # The error is about the whole call, whose other writes may have succeeded.
-            error.may_have_applied = _may_have_applied(items)
-            raise error
-        return results
-
-    def _drop(self, items: list[Item]) -> None:
-        """Logs, because `warnings.warn` would raise under `-W error`."""
-        for item in items:
-            item.result.pending = False
-            if not (item.is_read or self._has_warned):
-                self._has_warned = True
-                LOG.warning(
-                    "send drops a failed write in the bucket '%s', because requests were added since; "
-                    "use flush to keep it until it succeeds or is permanently rejected",
-                    item.bucket.name,
-                )
+                self._running = None
+                call.set_result(None)
 
 
 def _may_have_applied(items: list[Item]) -> bool:
@@ -238,22 +200,20 @@ class AsyncBatch(_Requests):
         """Sends each request until it has succeeded or was permanently rejected, and never again.
 
         Returns a result for each request that the batch held. One that still fails after this call's retries is
-        `pending`, and the next flush sends it. Increments get a request id, so a resend within 10 minutes counts once.
-        A flush begins once the batch's earlier calls have ended, and raises an error only at its `timeout`.
+        `pending`, and the next flush sends it. Increments have a request id, so a resend counts once. One whose outcome
+        is still unknown after 9 minutes fails with the code `id-expired`.
+        A flush begins once the batch's earlier flushes have ended, and raises an error only at its `timeout`.
         """
-        return await self._flush(timeout, _wait_async)
+        return await self._flush(timeout, _wait_async, or_fail=False)
 
-    async def send(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:
-        """Sends the requests added since the last call, and returns a result for each, failed or not.
-
-        If none were added, it sends those that have not succeeded in the last call, however that ended.
-        Otherwise it drops those, and logs a warning for the first such write. `flush` keeps them.
-        """
-        return await self._send(timeout, or_fail=False)
+    send = flush
 
     async def send_or_fail(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:
-        """Like `send`, but then raises the error of the first request that failed."""
-        return await self._send(timeout, or_fail=True)
+        """Like `flush`, but raises the first error, whose `may_have_applied` is about all requests of this call.
+
+        A rejected request is not sent again, but fails every such call until `flush` has returned its result.
+        """
+        return await self._flush(timeout, _wait_async, or_fail=True)
 
 
 class Batch(_Requests):
@@ -263,19 +223,17 @@ class Batch(_Requests):
         """Sends each request until it has succeeded or was permanently rejected, and never again.
 
         Returns a result for each request that the batch held. One that still fails after this call's retries is
-        `pending`, and the next flush sends it. Increments get a request id, so a resend within 10 minutes counts once.
-        A flush begins once the batch's earlier calls have ended, and raises an error only at its `timeout`.
+        `pending`, and the next flush sends it. Increments have a request id, so a resend counts once. One whose outcome
+        is still unknown after 9 minutes fails with the code `id-expired`.
+        A flush begins once the batch's earlier flushes have ended, and raises an error only at its `timeout`.
         """
-        return run(self._flush(timeout, _wait_blocking))
+        return run(self._flush(timeout, _wait_blocking, or_fail=False))
 
-    def send(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:
-        """Sends the requests added since the last call, and returns a result for each, failed or not.
-
-        If none were added, it sends those that have not succeeded in the last call, however that ended.
-        Otherwise it drops those, and logs a warning for the first such write. `flush` keeps them.
-        """
-        return run(self._send(timeout, or_fail=False))
+    send = flush
 
     def send_or_fail(self, *, timeout: Duration | None = None) -> list[BatchResult[Any]]:
-        """Like `send`, but then raises the error of the first request that failed."""
-        return run(self._send(timeout, or_fail=True))
+        """Like `flush`, but raises the first error, whose `may_have_applied` is about all requests of this call.
+
+        A rejected request is not sent again, but fails every such call until `flush` has returned its result.
+        """
+        return run(self._flush(timeout, _wait_blocking, or_fail=True))

@@ -43,7 +43,7 @@ class Keys(Generic[T]):
     def page(
         self, prefix: str = "", *, after: str | None = None, limit: int = 1000, timeout: Duration | None = None
     ) -> KeyPage:
-        """Lists one page of keys. `after` is the `next` of the previous page: a percent-encoded key."""
+        """Lists one page of keys. `after` is any key, such as the `next` of the previous page."""
         return run(self._async.page(prefix, after=after, limit=limit, timeout=timeout))
 
     def keys(

@@ -68,9 +68,17 @@ class Coterie:
         return view
 
     def bucket(
-        self, name: str, merge: Callable[[T, T], T], *, codec: Codec[T] = JSON, options: Options = Options()
+        self,
+        name: str,
+        merge: Callable[[T, T], T] | None = None,
+        *,
+        codec: Codec[T] = JSON,
+        options: Options = Options(),
     ) -> Bucket[T]:
-        """Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated."""
+        """Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated.
+
+        Without it, reading a key that has siblings raises a `ConflictError`.
+        """
         return Bucket(self._async.bucket(name, merge, codec=codec, options=options))
 
     def maps(self, name: str, *, options: Options = Options()) -> MapBucket:

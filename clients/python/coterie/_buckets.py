@@ -21,11 +21,12 @@ from ._attempts import (
     run_attempts,
     strong_version,
 )
-from ._documents import Document, Sibling, entry_siblings, response_siblings
-from ._errors import CoterieError
+from ._documents import CHARSET, Document, Sibling, response_siblings, text_of
+from ._errors import CoterieError, DecodeError
+from ._json import require_unique_fields
 from ._keys import AsyncKeys, Write, latest
 from ._sender import FENCE, OVERLAP, PARTIAL, REQUEST_ID, Sender, resolved
-from ._values import Codec, Versioned
+from ._values import BYTES, JSON, TEXT, Codec, Versioned, origin_of, with_origin
 
 T = TypeVar("T")
 
@@ -46,13 +47,14 @@ class AsyncValues(AsyncKeys[T]):
     ) -> Versioned[T]:
         """Replaces what `seen` saw. For a strong key, this is a compare-and-set."""
         call = self._within(timeout)
-        return await self._put(valid_seen(seen).key, value, expires, lambda write: call._replace(write, seen.version))
+        key, kind = valid_seen(seen).key, self._content_type_after(seen)
+        return await self._put(key, value, kind, expires, lambda write: call._replace(write, seen.version))
 
     async def overwrite(
         self, key: str, value: T, *, expires: Expiry | None = None, timeout: Duration | None = None
     ) -> Versioned[T]:
         """Replaces whatever the key holds."""
-        return await self._put(key, value, expires, self._within(timeout)._replace_all)
+        return await self._put(key, value, self._codec.content_type, expires, self._within(timeout)._replace_all)
 
     async def update(
         self,
@@ -97,17 +99,38 @@ class AsyncValues(AsyncKeys[T]):
         return response.status_code != 404
 
     async def _put(
-        self, key: str, value: T, expires: Expiry | None, send: Callable[[Write], Awaitable[httpx.Response | None]]
+        self,
+        key: str,
+        value: T,
+        kind: str,
+        expires: Expiry | None,
+        send: Callable[[Write], Awaitable[httpx.Response | None]],
     ) -> Versioned[T]:
-        headers = {"Content-Type": self._codec.content_type} | expiry_headers(expires)
+        headers = {"Content-Type": kind} | expiry_headers(expires)
         written = self._written(key, value, await send(Write("PUT", key, headers, self._encode(key, value))))
         if expires not in (None, "never") and written.expires_at is None:
             raise CoterieError("unsupported", "the node is too old, and stored the value without its expiry", 204, True)
-        return written
+        return with_origin(written, [Sibling(b"", False, None, kind)])
 
-    def _value_fields(self, key: str, value: T, expires: Expiry | None) -> Document:
+    def _content_type_after(self, seen: Versioned[T] | None) -> str:
+        """The content type of a write that replaces `seen`. Raises if the write would lose a part of its value."""
+        origin = origin_of(seen)
+        if seen and self._codec is JSON:
+            try:
+                for sibling in origin:
+                    if sibling.body:
+                        require_unique_fields(self._input(sibling))
+            except ValueError as cause:
+                raise DecodeError("undecodable", f"cannot write back the value of {seen.key!r}: {cause}") from cause
+        kinds = {sibling.content_type for sibling in origin}
+        if len(kinds) != 1 or self._codec not in (JSON, TEXT, BYTES):
+            return self._codec.content_type
+        kind = kinds.pop() or self._codec.content_type
+        return kind if self._codec is BYTES else CHARSET.sub("; charset=utf-8", kind)
+
+    def _value_fields(self, key: str, value: T, expires: Expiry | None, seen: Versioned[T] | None = None) -> Document:
         body = b64encode(self._encode(key, value)).decode()
-        return {"contentType": self._codec.content_type, "base64": body, **expiry_fields(expires)}
+        return {"contentType": self._content_type_after(seen), "base64": body, **expiry_fields(expires)}
 
     def _encode(self, key: str, value: T) -> bytes:
         if value is None:
@@ -115,8 +138,15 @@ class AsyncValues(AsyncKeys[T]):
         body: bytes | str = self._codec.encode(value)
         return body.encode() if isinstance(body, str) else require("the codec's result", body, bytes, "bytes")
 
+    def _input(self, sibling: Sibling) -> bytes:
+        """What the codec decodes. A JSON media type has no charset."""
+        is_text = self._codec is TEXT or (self._codec is JSON and sibling.content_type[:5].lower() == "text/")
+        if is_text and sibling.content_type != TEXT.content_type and CHARSET.search(sibling.content_type):
+            return text_of(sibling).encode()
+        return sibling.body
+
     def _decode(self, sibling: Sibling) -> T:
-        value = self._codec.decode(sibling.body)
+        value = self._codec.decode(self._input(sibling))
         if value is None:
             raise ValueError("it is null")
         return value
@@ -125,18 +155,15 @@ class AsyncValues(AsyncKeys[T]):
 class AsyncBucket(AsyncValues[T]):
     """Ordinary keys. Concurrent writes become siblings, which reads merge."""
 
-    def __init__(self, sender: Sender, name: str, codec: Codec[T], merge: Callable[[T, T], T]) -> None:
+    def __init__(self, sender: Sender, name: str, codec: Codec[T], merge: Callable[[T, T], T] | None) -> None:
         super().__init__(sender, name, codec)
-        self._merge_function = require("merge", merge, Callable, "a function that combines two siblings")
+        self._merge = require("merge", merge, (Callable, type(None)), "a function that combines two siblings")
 
     async def add(
         self, key: str, value: T, *, expires: Expiry | None = None, timeout: Duration | None = None
     ) -> Versioned[T]:
         """Writes a sibling without reading."""
         return await self.put(Versioned(key), value, expires=expires, timeout=timeout)
-
-    def _merge(self, first: T, second: T) -> T:
-        return self._merge_function(first, second)
 
 
 @dataclass(frozen=True)
@@ -187,14 +214,15 @@ class AsyncStrongBucket(AsyncValues[T]):
         key_bytes = key.encode(errors="surrogateescape")
         record = record_name(sender, f"update\n{self.name}\n{len(key_bytes)}\n".encode() + key_bytes, once)
 
-        def read(entry: Document) -> T | None:
-            return self._merged(key, entry_siblings(entry), None).value
+        def read(entry: Document) -> Versioned[T]:
+            return self._entry(entry | name._asdict())
 
         async def body(attempt: Attempt[T | None]) -> T | None:
             if "version" in attempt.reads[record]:
-                return read(attempt.reads[record])
-            value = await resolved(change(read(attempt.reads[name])))
-            fields = self._value_fields(key, value, None)
+                return read(attempt.reads[record]).value
+            seen = read(attempt.reads[name])
+            value = await resolved(change(seen.value))
+            fields = self._value_fields(key, value, None, seen)
             attempt.put(name, fields, expiry)
             attempt.record(record, fields)
             return value

@@ -127,9 +127,17 @@ class AsyncCoterie:
         return view
 
     def bucket(
-        self, name: str, merge: Callable[[T, T], T], *, codec: Codec[T] = JSON, options: Options = Options()
+        self,
+        name: str,
+        merge: Callable[[T, T], T] | None = None,
+        *,
+        codec: Codec[T] = JSON,
+        options: Options = Options(),
     ) -> AsyncBucket[T]:
-        """Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated."""
+        """Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated.
+
+        Without it, reading a key that has siblings raises a `ConflictError`.
+        """
         return AsyncBucket(self._ordinary(options), name, codec, merge)
 
     def maps(self, name: str, *, options: Options = Options()) -> AsyncMapBucket:

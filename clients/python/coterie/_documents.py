@@ -14,6 +14,7 @@ from ._errors import CoterieError
 Document = dict[str, Any]
 
 MAP_TYPE = "application/vnd.coterie.map+json"
+CHARSET = re.compile(r'(?i);\s*charset\s*=\s*"?([^;"\s]+)"?')
 _JSON_FIELD = '"json":'
 _TOKEN = re.compile(r'"[^"\\]*(?:\\.[^"\\]*)*"|[][{},]')
 
@@ -22,6 +23,7 @@ class Sibling(NamedTuple):
     body: bytes
     is_map: bool
     expires_at: str | None
+    content_type: str
 
 
 def parse(body: bytes, field: str, is_write: bool = False) -> Document:
@@ -54,8 +56,8 @@ def response_siblings(response: httpx.Response) -> Iterator[Sibling]:
     if response.status_code == 300:
         yield from entry_siblings(parse(response.content, "siblings"))
     elif response.status_code != 404:
-        headers = response.headers
-        yield Sibling(response.content, headers.get("Content-Type") == MAP_TYPE, headers.get("Coterie-Expires"))
+        kind = response.headers.get("Content-Type", "")
+        yield Sibling(response.content, kind == MAP_TYPE, response.headers.get("Coterie-Expires"), kind)
 
 
 def entry_siblings(entry: Document) -> Iterator[Sibling]:
@@ -63,7 +65,23 @@ def entry_siblings(entry: Document) -> Iterator[Sibling]:
     for value in entry.get("siblings", [entry] if "contentType" in entry else []):
         if not value.get("deleted"):
             is_map = value["contentType"] == MAP_TYPE and not value.get("plain")
-            yield Sibling(_body(value), is_map, value.get("expiresAt"))
+            yield Sibling(_body(value), is_map, value.get("expiresAt"), value["contentType"])
+
+
+def text_of(sibling: Sibling) -> str:
+    """Decodes a value by the charset that its content type names."""
+    charset = _charset(sibling.content_type)
+    # Without a byte order mark, these are big-endian, whereas Python assumes the machine's order.
+    if charset in ("utf-16", "utf-32") and not sibling.body.startswith(
+        ("\ufeff".encode(charset + "-le"), "\ufeff".encode(charset + "-be"))
+    ):
+        charset += "-be"
+    return sibling.body.decode(charset)
+
+
+def _charset(content_type: str) -> str:
+    named = CHARSET.search(content_type)
+    return codecs.lookup(named[1]).name if named else "utf-8"
 
 
 def _body(value: Document) -> bytes:
@@ -71,8 +89,7 @@ def _body(value: Document) -> bytes:
         return str(value["json"]).encode()
     if "text" not in value:
         return b64decode(value["base64"])
-    named = re.search(r'(?i);\s*charset\s*=\s*"?([^;"\s]+)', value["contentType"])
-    charset = codecs.lookup(named[1]).name if named else "utf-8"
+    charset = _charset(value["contentType"])
     # A node sends text only if Java encodes it to the stored bytes, and Java's byte order differs from Python's.
     mark, charset = {"utf-16": ("\ufeff", "utf-16-be"), "utf-32": ("", "utf-32-be")}.get(charset, ("", charset))
     return str(value["text"] and mark + value["text"]).encode(charset)

@@ -64,7 +64,7 @@ def _fields(response: httpx.Response) -> dict[str, Any]:
 
 def is_rejection(error: CoterieError) -> bool:
     """Whether repeating the request is of no use. A partial write is already stored."""
-    return error.code == "partial" or (300 <= error.status < 500 and error.status not in (408, 429))
+    return error.code in ("partial", "id-expired") or (300 <= error.status < 500 and error.status not in (408, 429))
 
 
 def is_untrusted(error: BaseException | None) -> bool:

@@ -1,6 +1,7 @@
-"""JSON whose numbers keep their value when they are read and written back."""
+"""JSON that keeps its value when it is read and written back."""
 
 import json
+from collections import Counter
 from contextlib import suppress
 from decimal import Decimal, InvalidOperation
 from typing import Any
@@ -25,9 +26,26 @@ _DECODER = json.JSONDecoder(parse_float=_float)
 _ENCODER = json.JSONEncoder(allow_nan=False, ensure_ascii=False, separators=(",", ":"))
 
 
+def _reject_duplicates(fields: list[tuple[str, Any]]) -> None:
+    if len(dict(fields)) < len(fields):
+        name = Counter(name for name, _ in fields).most_common(1)[0][0]
+        raise ValueError(f"it has the field {name!r} twice, and only the last was read")
+
+
+_DUPLICATE_FINDER = json.JSONDecoder(object_pairs_hook=_reject_duplicates)
+
+
 def decode(body: bytes) -> Any:
+    return _DECODER.decode(_source(body))
+
+
+def require_unique_fields(body: bytes) -> None:
+    _DUPLICATE_FINDER.decode(_source(body))
+
+
+def _source(body: bytes | str) -> str:
     # json.loads would accept encoded surrogates, which are not valid UTF-8.
-    return _DECODER.decode(body if isinstance(body, str) else body.decode(json.detect_encoding(body)))
+    return body if isinstance(body, str) else body.decode(json.detect_encoding(body))
 
 
 def encode(value: Any) -> bytes:
@@ -39,8 +57,7 @@ def _text(value: Any) -> str:
     if not _has_exact_number(value):
         return _ENCODER.encode(value)
     if isinstance(value, dict):
-        # The encoder converts or rejects names that are not strings.
-        return "{" + ",".join(_ENCODER.encode({name: 0})[1:-2] + _text(item) for name, item in value.items()) + "}"
+        return "{" + ",".join(f"{_ENCODER.encode(name)}:{_text(item)}" for name, item in value.items()) + "}"
     if isinstance(value, (list, tuple)):
         return "[" + ",".join(map(_text, value)) + "]"
     if isinstance(value, Decimal) and not value.is_finite():
@@ -49,6 +66,12 @@ def _text(value: Any) -> str:
 
 
 def _has_exact_number(value: Any) -> bool:
-    if isinstance(value, (dict, list, tuple)):
-        return any(map(_has_exact_number, value.values() if isinstance(value, dict) else value))
-    return isinstance(value, (ExactNumber, Decimal))
+    """Also rejects the keys that the encoder would turn into strings."""
+    if isinstance(value, dict):
+        for name in value:
+            if not isinstance(name, str):
+                raise TypeError(f"the dict key {name!r} must be a str, because JSON would return it as one")
+        value = value.values()
+    elif not isinstance(value, (list, tuple)):
+        return isinstance(value, (ExactNumber, Decimal))
+    return any(map(_has_exact_number, value))

@@ -29,7 +29,7 @@ from ._errors import TRANSIENT, ConflictError, CoterieError, DecodeError
 from ._iterators import closable
 from ._nodes import LOG
 from ._sender import CONSISTENCY, CONTEXT, OVERLAP, OVERWRITE, PARTIAL, PARTIAL_READ, RETRY_AFTER, Resend, Sender
-from ._values import ChangePage, KeyPage, Tracked, Undecodable, Versioned
+from ._values import ChangePage, KeyPage, Tracked, Undecodable, Versioned, with_origin
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -68,6 +68,7 @@ class AsyncKeys(ABC, Generic[T]):
     """The writes here are those of ordinary keys, which strong keys override."""
 
     _is_strong = False
+    _merge: Callable[[T, T], T] | None = None
 
     def __init__(self, sender: Sender, name: str) -> None:
         self.name = bucket_name(name)
@@ -109,13 +110,12 @@ class AsyncKeys(ABC, Generic[T]):
     async def page(
         self, prefix: str = "", *, after: str | None = None, limit: int = 1000, timeout: Duration | None = None
     ) -> KeyPage:
-        """Lists one page of keys. `after` is the `next` of the previous page: a percent-encoded key."""
-        selection = _bounds(prefix=prefix) | {"limit": require("limit", limit, int, "an int")}
-        if after is not None:
-            selection["after"] = require("after", after, str, "a str")
+        """Lists one page of keys. `after` is any key, such as the `next` of the previous page."""
+        selection = _bounds(prefix=prefix, after=after) | {"limit": require("limit", limit, int, "an int")}
         page = await self._within(timeout)._list(selection)
         keys = [unlisted(key) for key in page["keys"]]
-        return KeyPage(keys, page.get("next"), page.get("partial", False), page.get("missingRegions", []))
+        last = unlisted(page["next"]) if "next" in page else None
+        return KeyPage(keys, last, page.get("partial", False), page.get("missingRegions", []))
 
     @closable
     async def keys(
@@ -209,9 +209,6 @@ class AsyncKeys(ABC, Generic[T]):
     def _decode(self, sibling: Sibling) -> T:
         """Raises an exception if the value does not belong in this bucket."""
 
-    def _merge(self, first: T, second: T) -> T:
-        raise DecodeError("undecodable", f"a key in '{self.name}' has unexpected siblings")
-
     def _merged(
         self, key: str, siblings: Iterable[Sibling], version: str | None, partial: bool = False
     ) -> Versioned[T]:
@@ -222,10 +219,16 @@ class AsyncKeys(ABC, Generic[T]):
             raise
         except Exception as cause:
             raise DecodeError("undecodable", f"a value of {key!r} in '{self.name}': {cause}") from cause
-        value = reduce(self._merge, values) if values else None
+        value = values[0] if values else None
+        if len(values) > 1:
+            if not self._merge:
+                detail = f"{key!r} has siblings, but the bucket '{self.name}' has no merge function"
+                raise ConflictError("conflict", detail, 409)
+            value = reduce(self._merge, values)
         if values and value is None:
             raise TypeError(f"the merge function of '{self.name}' returned None")
-        return Versioned(key, value, version, latest([sibling.expires_at for sibling in found]), partial)
+        expires_at = latest([sibling.expires_at for sibling in found])
+        return with_origin(Versioned(key, value, version, expires_at, partial), found)
 
     def _deferred(
         self, key: str, siblings: Iterable[Sibling], version: str | None, partial: bool = False

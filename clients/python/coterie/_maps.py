@@ -3,6 +3,7 @@
 import re
 from collections.abc import Mapping
 from dataclasses import fields
+from hashlib import sha256
 from typing import Any
 from uuid import uuid4
 
@@ -19,14 +20,17 @@ REMOVALS = {"remove", "disable", "clear"}
 class MapUpdate:
     """The checked arguments of an update, alone or in a batch."""
 
-    def __init__(self, once: bool | str, seen: Versioned[MapValue] | None, **changes: Any) -> None:
+    def __init__(
+        self, once: bool | str, seen: Versioned[MapValue] | None, expires: Expiry | None, **changes: Any
+    ) -> None:
         require("once", once, (bool, str), "True or a str")
-        self.id = str(uuid4()) if once is True else once or ""
-        if once is not False and not re.fullmatch("[A-Za-z0-9._-]{1,64}", self.id):
-            raise ValueError(f"once is {once!r}, but an id must be 1 to 64 of A-Z a-z 0-9 . _ -")
-        self.changes: Document = {name: _checked(name, change) for name, change in changes.items() if change}
+        self.id = _request_id(once) if isinstance(once, str) else str(uuid4()) if once else ""
+        checked = {name: _checked(name, change) for name, change in changes.items() if change}
+        self.changes: Document = {name: change for name, change in checked.items() if change}
+        if not self.changes and expires is not None:
+            # A node rejects an empty update, so an expiry alone is sent with a removal of nothing.
+            self.changes["disable"] = [str(uuid4())]
         self.context: str | None = None
-        self.is_needed = True
         if seen is not None:
             self.limit_removals(require("seen", seen, Versioned, "the result of get").version)
 
@@ -35,7 +39,13 @@ class MapUpdate:
         self.context = context
         if not context:
             self.changes = {name: change for name, change in self.changes.items() if name not in REMOVALS}
-            self.is_needed = bool(self.changes)
+
+
+def _request_id(once: str) -> str:
+    """A node accepts only short ids of a few characters, so any other is hashed."""
+    if not once or re.search("[\ud800-\udfff]", once):
+        raise ValueError(f"once is {once!r}, but must be valid Unicode text that is not empty")
+    return once if re.fullmatch("[A-Za-z0-9._-]{1,64}", once) else sha256(once.encode()).hexdigest()
 
 
 def _checked(name: str, change: Any) -> object:
@@ -43,7 +53,8 @@ def _checked(name: str, change: Any) -> object:
         return list_of(name, change, str)
     require(name, change, Mapping, "a dict of fields")
     if name in ("add", "remove"):
-        return {field: list_of(f"{name}[{field!r}]", items, str) for field, items in change.items()}
+        sets = {field: list_of(f"{name}[{field!r}]", items, str) for field, items in change.items()}
+        return {field: items for field, items in sets.items() if items}
     return dict(change)
 
 
@@ -68,15 +79,16 @@ class AsyncMapBucket(AsyncKeys[MapValue]):
     ) -> None:
         """Applies the changes atomically, removals first. `seen` limits the removals to what that read returned.
 
-        `once` is True or a unique id. It makes increments count once, so the update is resent after an unknown outcome.
+        `once` is True or any unique text. It makes increments count once, so the update is resent after an unknown
+        outcome. An update without changes succeeds, and only applies `expires`.
         """
         sender, target, headers = self._sender.within(timeout), self._target(key), JSON_BODY | expiry_headers(expires)
         removals = dict(remove=remove, disable=disable, clear=clear)
         if once is True:
             once = sender.headers.get(REQUEST_ID) or True
-        update = MapUpdate(once, seen, increment=increment, add=add, assign=assign, enable=enable, **removals)
+        update = MapUpdate(once, seen, expires, increment=increment, add=add, assign=assign, enable=enable, **removals)
         resend, is_partial = bool(once), False
-        if once and not seen and any(removals.values()):
+        if once and not seen and REMOVALS & update.changes.keys():
             # Without a context, an attempt that a frozen node runs late would remove newer additions.
             read = await self._read_before_write(key, sender.without("Coterie-R"))
             if read.shortfall:
@@ -84,7 +96,7 @@ class AsyncMapBucket(AsyncKeys[MapValue]):
             else:
                 update.limit_removals(read.context)
                 is_partial = read.lacks_overlap
-        if update.is_needed:
+        if update.changes:
             headers |= {name: value for name, value in ((REQUEST_ID, update.id), (CONTEXT, update.context)) if value}
             response = await sender.send("POST", target, headers, JSON.encode(update.changes), resend)
             is_partial |= PARTIAL in response.headers

@@ -65,7 +65,9 @@ class Transaction:
     def put(self, key: Any, value: Any, third: Any = None, *, expires: Expiry | None = None) -> None:
         """Sets a key's value at the commit. Without `expires`, the key keeps its expiry."""
         named, new = (self._key(key), value) if isinstance(key, StrongKey) else (self._key(key, value), third)
-        self._attempt.put(named._name, named._source._value_fields(named.key, new, None), expiry_fields(expires))
+        read = self._attempt.reads.get(named._name)
+        seen = None if read is None else named._source._entry(named._name._asdict() | read)
+        self._attempt.put(named._name, named._source._value_fields(named.key, new, None, seen), expiry_fields(expires))
 
     @overload
     def delete(self, key: StrongKey[T]) -> None:

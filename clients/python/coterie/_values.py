@@ -6,13 +6,18 @@ from datetime import datetime
 from typing import Any, Generic, TypeVar
 
 from . import _json
+from ._documents import Sibling
 
 T = TypeVar("T")
 
 
 @dataclass(frozen=True)
 class Codec(Generic[T]):
-    """Converts values to bytes and back. Whatever `decode` raises becomes a `DecodeError`."""
+    """Converts values to bytes and back. Whatever `decode` raises becomes a `DecodeError`.
+
+    `JSON` and `TEXT` read text in its stored charset. With them and `BYTES`, a write that replaces a read keeps the
+    stored content type. Your own codec gets the stored bytes, and always writes its own content type.
+    """
 
     content_type: str
     encode: Callable[[T], bytes]
@@ -37,6 +42,16 @@ class Versioned(Generic[T]):
     version: str | None = None
     expires_at: datetime | None = None
     partial: bool = False
+
+
+def with_origin(result: Versioned[T], siblings: list[Sibling]) -> Versioned[T]:
+    """Remembers the stored values for a write that replaces them. A field would also show in `asdict`."""
+    vars(result)["_origin"] = siblings
+    return result
+
+
+def origin_of(seen: Versioned[T] | None) -> list[Sibling]:
+    return getattr(seen, "_origin", [])
 
 
 @dataclass(frozen=True)

@@ -1,4 +1,4 @@
-"""Concurrent flushes, their memory, and the warning of `send`. The scenarios have the rules that all clients share."""
+"""Concurrent flushes, their memory, and expired ids. The scenarios have the rules that all clients share."""
 
 import asyncio
 import gc
@@ -11,7 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Event, Semaphore, Thread, get_ident
 from typing import Any
 from unittest import IsolatedAsyncioTestCase, main
-from warnings import catch_warnings
+from unittest.mock import patch
 
 from coterie import AsyncCoterie, Coterie, CoterieError
 
@@ -23,6 +23,7 @@ class MockNode(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.stored: list[str] = []
         self.is_down = False
+        self.outcome = "not-applied"
         self.received, self.running = Semaphore(0), Event()
         self.running.set()
         Thread(target=self.serve_forever, daemon=True).start()
@@ -32,7 +33,7 @@ class MockNode(ThreadingHTTPServer):
 
     def run(self, key: str) -> dict[str, Any]:
         if self.is_down or key == "bad":
-            return {"status": 503 if self.is_down else 400, "problem": {"outcome": "not-applied"}}
+            return {"status": 503 if self.is_down else 400, "problem": {"outcome": self.outcome}}
         self.stored.append(key)
         return {"status": 204}
 
@@ -115,25 +116,30 @@ class Shared:
                 await self.call(method)
             return len(self.node.stored)
 
-        async def test_flush_loses_no_order_in_an_outage(self) -> None:
-            with self.assertNoLogs("coterie"):
-                self.assertEqual(await self.take_orders(self.batch.flush, (False, True, False)), 15)
+        async def test_no_order_is_lost_in_an_outage(self) -> None:
+            for method in self.batch.flush, self.batch.send:
+                self.node.stored = []
+                self.assertEqual(await self.take_orders(method, (False, True, False)), 15)
 
-        async def test_send_warns_once_when_it_drops_orders_even_if_warnings_are_errors(self) -> None:
-            with self.assertLogs("coterie") as logs, catch_warnings(action="error"):
-                self.assertEqual(await self.take_orders(self.batch.send, (False, True, False)), 10)
-                await self.take_orders(self.batch.send, (True, False))
-            self.assertEqual([record.levelname for record in logs.records], ["WARNING"])
-            self.assertRegex(logs.output[0], "drops a failed write in the bucket 'b'.*use flush")
+        async def test_an_increment_with_an_unknown_outcome_fails_once_its_id_has_expired(self) -> None:
+            async def flush_at(minutes: int) -> None:
+                with patch("coterie._batch_sender.time", lambda: 60 * minutes, create=True):
+                    await self.call(self.batch.flush)
 
-        async def test_send_is_silent_if_it_repeats_a_write_or_drops_a_read(self) -> None:
-            with self.assertNoLogs("coterie"):
-                await self.take_orders(self.batch.send, (True,))
-                self.node.is_down = False
-                await self.call(self.batch.send)
-                self.batch.get(self.maps, "bad")
-                await self.call(self.batch.send)
-                self.assertEqual(await self.take_orders(self.batch.send, (False,)), 10)
+            self.node.is_down = True
+            (old,) = self.add("old")
+            await flush_at(0)
+            self.node.outcome = "unknown"
+            await flush_at(60)
+            self.add("young")
+            self.batch.update(self.maps, "flag", enable=["a"])
+            await flush_at(69)
+            self.assertTrue(old.pending)
+            self.node.is_down = False
+            await flush_at(70)
+            self.assertEqual((old.error.code, old.error.may_have_applied, old.pending), ("id-expired", True, False))
+            self.assertEqual(self.node.stored, ["young", "flag"])
+            self.assertEqual(await self.call(self.batch.flush), [])
 
 
 class Blocking(Shared.Rules):

@@ -43,7 +43,7 @@ class Calls(TestCase):
     def test_json_is_written_back_unchanged(self) -> None:
         text = rb'{"a":[0.1234567890123456789012,1e400,1e-400,1e99999999999999999999,0.1],"b":"\ud800"}'
         self.assertEqual(JSON.encode(pickle.loads(pickle.dumps(deepcopy(JSON.decode(text))))), text)
-        self.assertEqual(JSON.encode({1: Decimal("1.10")}), b'{"1":1.10}')
+        self.assertEqual(JSON.encode({"1": Decimal("1.10")}), b'{"1":1.10}')
         self.assertRaises(ValueError, JSON.decode, b'"\xed\xa0\x80"')
 
     def test_a_codec_gets_exact_bytes(self) -> None:
@@ -77,12 +77,23 @@ class Calls(TestCase):
             bucket.put(bucket.get("a/2%"), 2)
             bucket.overwrite("a/3", 3)
             page = bucket.page(limit=1)
-            self.assertEqual(page.next, "a/1%25")
+            self.assertEqual(page.next, "a/1%")
             self.assertEqual(bucket.page(after=page.next).keys, ["a/2%", "a/3"])
             self.assertEqual([e.value for e in bucket.range("a/", start="a/1%", limit=2, page_size=1)], [1, 2])
             self.assertFalse(bucket.touch("missing", "never"))
         maps = client.maps(self.name)
         maps.update("k", disable=["a"], enable=["b"], seen=maps.get("k"))
+
+    def test_the_next_key_of_a_page_can_be_any_bytes(self) -> None:
+        keys = ["a/%41", "a/%FF", "a/B", "a/é", "a/\udcfe", "a/\udcff"]
+        for key in keys:
+            self.plain.add(key, 1)
+        page = self.plain.page(limit=1)
+        found = page.keys
+        while page.next:
+            page = self.plain.page(after=page.next, limit=1)
+            found += page.keys
+        self.assertEqual(found, keys)
 
     def test_every_call_accepts_the_options_of_its_bucket(self) -> None:
         client.update_properties(self.plain.name, {"changes": "1h"})
@@ -113,7 +124,7 @@ class Calls(TestCase):
             batch.get(self.plain, "k")
         batch.get(client.maps(self.name, options=Options(r=9)), "k")
         self.assertEqual([each.error and each.error.code for each in batch.send()], [None] * 1001 + ["invalid-quorum"])
-        self.assertEqual([each.error and each.error.code for each in batch.send()], ["invalid-quorum"])
+        self.assertEqual(batch.send(), [])
         self.assertEqual([batch.get(self.plain, "k")], batch.send_or_fail())
         batch.get(client.maps(self.name, options=Options(r=9)), "k")
         batch.add(self.plain, "k", 1)

@@ -140,6 +140,10 @@ class Driver:
                 return await done(maps.update(key, assign={"title": "Home"}, enable=["a", "b"]))
             case "map-trim":
                 return await done(maps.update(key, clear=["n"], disable=["a"], seen=await done(maps.get(key))))
+            case "map-nothing":
+                return await done(maps.update(key, add={"tags": []}, once=True, expires=self.expires))
+            case "map-expires":
+                return (await done(maps.get(key))).expires_at is not None
             case "map-swap":
                 return await done(maps.update(key, disable=["a"], enable=["c"], once=True))
             case "tracked-count":
@@ -160,6 +164,12 @@ class Driver:
         match verb:
             case "keys":
                 return " ".join([name async for name in each(bucket.keys(key, page_size=2))])
+            case "page":
+                return " ".join((await done(bucket.page(after=key))).keys)
+            case "unmerged":
+                return self.see(await done(client.bucket(bucket.name).get(key)))
+            case "send-or-fail":
+                return await done(self.kept.send_or_fail())
             case "get-listed":
                 names = each(bucket.keys(page_size=2))
                 return ", ".join([self.see(await done(bucket.get(name))) async for name in names])
@@ -270,6 +280,8 @@ class Driver:
         for verb, key, *words in (request.split(":") for request in requests):
             if verb == "count":
                 batch.update(self.maps, key, increment={"n": 1}, once="once" in words)
+            elif verb == "nothing":
+                batch.update(self.maps, key)
             elif verb == "put":
                 batch.put(self.lists, self.seen, words)
             else:

@@ -83,7 +83,8 @@ def public_calls(client: Any) -> Iterator[tuple[str, Callable[..., Any]]]:
                 required = [each for each in parameters.values() if each.default is each.empty]
                 required += [parameters["body"]] if name == "transact" else []
                 arguments = ["k" if each.kind is each.VAR_POSITIONAL else samples[each.name] for each in required]
-                yield f"{type(owner).__name__}.{name}", partial(method, *arguments)
+                changes = {"enable": ["a"]} if "enable" in parameters else {}  # An empty update sends nothing.
+                yield f"{type(owner).__name__}.{name}", partial(method, *arguments, **changes)
 
 
 async def use(result: Any) -> Any:
@@ -136,9 +137,6 @@ class Shared:
         async def test_a_timeout_ends_every_call(self) -> None:
             self.node.holds = lambda line: True
             for name, call in public_calls(self.client):
-                if name.endswith("Batch.send"):
-                    self.assertEqual((await use(call(timeout=0.01)))[0].error.code, "timeout")
-                    continue
                 with self.subTest(name), self.assertRaisesRegex(CoterieError, "^timeout"):
                     await use(call(timeout=0.01))
 
@@ -324,7 +322,7 @@ class Asyncio(Shared.Rules):
                 self.assertEqual((lock.is_held, len(logs.records)), (False, 1))
         await asyncio.to_thread(self.node.released.wait)
 
-    async def test_a_request_that_is_added_during_a_send_begins_a_new_batch(self) -> None:
+    async def test_a_request_that_is_added_during_a_send_follows_the_cancelled_one(self) -> None:
         batch = self.client.batch()
         first = batch.add(self.bucket, "k", 1)
         task = await self.start(batch.send)
@@ -332,7 +330,8 @@ class Asyncio(Shared.Rules):
         task.cancel()
         await asyncio.wait([task])
         self.assertEqual((first.error.code, first.error.may_have_applied), ("cancelled", True))
-        self.assertEqual(await batch.send(timeout=0), [second])
+        self.node.holds = lambda line: False
+        self.assertEqual(await batch.send_or_fail(), [first, second])
 
 
 logging.getLogger("coterie").setLevel(logging.ERROR)

@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { invalid } from "./arguments.js";
 import { AttemptTag } from "./attempts.js";
@@ -44,10 +43,12 @@ export interface Item {
   /** Whether it is a map update that only adds, so that its order among such updates is free. */
   isAdditive: boolean;
   increments: boolean;
-  hasRequestId: boolean;
+  /** When the earliest attempt that may have applied was sent. A monotonic clock would stop during a suspension. */
+  sentAtMs?: number;
   /** Undefined if there is nothing to send. */
   line?: Uint8Array;
   base64?: string;
+  contentType?: string;
   /** Why it has last failed, with an unknown outcome if any call has left one. */
   failure?: CoterieError;
 }
@@ -68,6 +69,8 @@ const MAX_PART_REQUESTS = 1000;
 const MAX_PART_BYTES = 1_000_000;
 /** A part's timeout grows by the client's timeout for this many requests. */
 const REQUESTS_PER_TIMEOUT = 256;
+/** A node keeps a request id for 10 minutes. The last of them is left for the resend itself. */
+const MAX_ID_AGE_MS = 9 * 60_000;
 const NEWLINE = Uint8Array.of(10);
 
 /** @internal Sends a batch in parts that fit a node's limits, and retries the requests for which that is safe. */
@@ -76,21 +79,32 @@ export class BatchSender {
 
   constructor(readonly scope: Scope) {}
 
-  async send(items: Item[]): Promise<BatchResult[]> {
+  /** The order of these requests is free. */
+  private async send(items: Item[]): Promise<void> {
     for (let part of split(items)) {
       const tag = part.some((item) => item.isRepeatable) ? new AttemptTag() : undefined;
       for (let attempt = 1; ; attempt++) {
-        if (!(await this.sendPart(part, tag)) || attempt === this.scope.transport.attempts) break;
+        part = part.filter((item) => this.beginAttempt(item));
+        if (part.length === 0 || !(await this.sendPart(part, tag)) || attempt === this.scope.transport.attempts) break;
         part = await this.selectRetries(part);
         if (part.length === 0) break;
         await this.scope.deadline.sleep(RETRY_PAUSE_MS + backoffMs(attempt));
       }
     }
     for (const item of items) if (!item.line) this.store(item, { key: item.key }, false);
-    return items.flatMap((item) => this.results.get(item) ?? []);
   }
 
-  /** Unlike `send`, it omits what was permanently rejected, and no request overtakes a pending one for its key. */
+  /** Fails an increment that a resend could count twice, and then returns false. */
+  private beginAttempt(item: Item): boolean {
+    if (!item.failure?.mayHaveApplied) item.sentAtMs = Date.now();
+    if (!item.increments || Date.now() - (item.sentAtMs ?? 0) <= MAX_ID_AGE_MS) return true;
+    const detail = "the increment's outcome is unknown, and its request id is too old for a resend";
+    item.failure = new CoterieError("id-expired", detail, 0, true);
+    this.results.set(item, resultOf(item, item.failure, false));
+    return false;
+  }
+
+  /** Omits what was permanently rejected. No request overtakes a pending one for its key. */
   async flush(items: Item[]): Promise<BatchResult[]> {
     for (const item of items) if (item.failure) this.results.set(item, resultOf(item, item.failure, false));
     const held = new Map<string, CoterieError>();
@@ -98,7 +112,6 @@ export class BatchSender {
       for (const item of round) {
         const cause = held.get(item.id);
         if (cause) this.results.set(item, resultOf(item, withOutcome(cause, this.isUnknown(item)), false));
-        else addRequestId(item);
       }
       const ready = round.filter(({ id }) => !held.has(id));
       await this.send(ready);
@@ -163,37 +176,25 @@ export class BatchSender {
     if (resent) item.bucket.onResend();
     const result = resultOf(item, resent && outcome instanceof CoterieError ? asUnknown(outcome) : outcome, resent);
     this.results.set(item, result);
-    item.failure = result.error && item.failure?.mayHaveApplied ? asUnknown(result.error) : result.error;
+    item.failure = result.error;
   }
 
   private isUnknown(item: Item): boolean {
     return this.results.get(item)?.error?.mayHaveApplied ?? false;
   }
 
-  /** A request is not retried once a later one for its key has run, because that would reorder them. */
   private async selectRetries(part: Item[]): Promise<Item[]> {
     const unknown = part.filter((item) => this.isUnknown(item) && item.isRepeatable);
     const keepsSiblings = await mayResend(this.scope, unknown).catch(() => false);
-    const finished = new Set<string>();
-    const retries: Item[] = [];
-    for (const item of [...part].reverse()) {
-      const isSafe = !this.isUnknown(item) || (keepsSiblings && item.isRepeatable);
-      const status = this.results.get(item)?.error?.status ?? 0;
-      if (isSafe && isRetriable(status) && !finished.has(item.id)) retries.unshift(item);
-      else finished.add(item.id);
-    }
-    return retries;
+    return part.filter(
+      (item) =>
+        isRetriable(item.failure?.status ?? 0) && (!this.isUnknown(item) || (keepsSiblings && item.isRepeatable)),
+    );
   }
 }
 
 const isFinal = ({ bucket }: Item, error: CoterieError) =>
   isRejection(error) || (error.mayHaveApplied && !bucket.resends);
-
-function addRequestId(item: Item): void {
-  if (!item.line || !item.increments || item.hasRequestId || !item.bucket.resends) return;
-  item.line = Buffer.concat([Buffer.from(`{"id":"${randomUUID()}",`), item.line.subarray(1)]);
-  item.hasRequestId = true;
-}
 
 /**
  * A node continues with a key's next request after a failure, and the resend would then reorder them. So they share a
@@ -253,7 +254,7 @@ function parseLine({ bucket, isRead, base64 }: Item, source = ""): Success | Cot
 }
 
 function resultOf(item: Item, outcome: Success | CoterieError, resent: boolean): BatchResult {
-  const { key, base64 } = item;
+  const { key, base64, contentType } = item;
   const { name } = item.bucket;
   return {
     key,
@@ -263,7 +264,8 @@ function resultOf(item: Item, outcome: Success | CoterieError, resent: boolean):
     get(bucket) {
       if (bucket?.name !== name) throw invalid("the bucket", bucket?.name ?? bucket, `the bucket object of '${name}'`);
       if (outcome instanceof CoterieError) throw outcome;
-      const siblings = base64 === undefined ? siblingsOf(outcome) : [{ base64, expiresAt: outcome.expiresAt }];
+      const siblings =
+        base64 === undefined ? siblingsOf(outcome) : [{ base64, contentType, expiresAt: outcome.expiresAt }];
       return Object.assign(bucket.merged(key, siblings, outcome.context), outcome.partialRead ? { partial: true } : {});
     },
   };

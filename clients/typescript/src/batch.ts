@@ -14,6 +14,7 @@ interface Fields {
   overwrite?: true;
   id?: string;
   base64?: string;
+  contentType?: string;
   increment?: unknown;
 }
 
@@ -23,13 +24,7 @@ const ADDITIVE_FIELDS = ["op", "id", "increment", "add", "enable"];
 export class Batch {
   /** The requests that have not succeeded. A rejected one stays until a flush has returned its result. */
   private items: Item[] = [];
-  /** The requests of the first send after the last addition or flush. */
-  private sent: Item[] = [];
-  private hasAdditions = false;
-  /** A later write of these keys is not resent, because the repeated read would see it. */
-  private readKeys = new Set<string>();
   private sending: Promise<unknown> | undefined;
-  private hasWarned = false;
 
   constructor(private readonly scope: Scope) {}
 
@@ -57,7 +52,7 @@ export class Batch {
     return this.append(bucket, key.key, key.version ? { op: "delete", context: key.version } : undefined);
   }
 
-  /** After an unknown outcome, only another call repeats it. With `send`, its increments then need `once`. */
+  /** After an unknown outcome, only another flush repeats it. */
   update(
     maps: MapBucket,
     key: string,
@@ -66,78 +61,54 @@ export class Batch {
   ): this {
     if (!(maps instanceof MapBucket)) throw invalid("the bucket", maps, "a result of maps()");
     const { once, seen, ...expiry } = record(options);
-    const fields: Fields = { op: "update", id: requestId(once), context: seen?.version, ...expiryFields(expiry) };
-    const effective = effectiveChanges(changes, seen);
+    const effective = effectiveChanges(changes, expiry.ttl !== undefined || !!expiry.expiresAt, seen);
+    const id = requestId(once) ?? requestId(!!effective?.increment && maps.resends);
+    const fields: Fields = { op: "update", id, context: seen?.version, ...expiryFields(expiry) };
     return this.append(maps, key, effective && { ...fields, ...effective });
   }
 
   /**
    * Sends each request until it has succeeded or was permanently rejected, and never again. Returns a result for each
    * request that the batch held, in order. One that still fails after this call's retries is `pending`, and the next
-   * flush sends it. Increments get a request id, so a resend within 10 minutes counts once. A flush begins once the
-   * batch's earlier calls have ended, and throws only at its `timeoutMs` or `signal`.
+   * flush sends it. Increments have a request id, so a resend counts once. One whose outcome is still unknown after 9
+   * minutes fails with the code `id-expired`. A flush begins once the batch's earlier flushes have ended, and throws
+   * only at its `timeoutMs` or `signal`.
    */
-  async flush(options?: CallOptions): Promise<BatchResult[]> {
-    const sender = new BatchSender(this.scope.begin(options));
-    while (this.sending) await sender.scope.deadline.bound(this.sending);
-    // A later send begins a new batch.
-    [this.sent, this.hasAdditions] = [[], true];
-    const items = [...this.items];
-    const flushed = sender.flush(items).then((results) => {
-      const finished = new Set(items.filter((_, index) => !results[index]?.pending));
-      this.items = this.items.filter((item) => !finished.has(item));
-      return results;
-    });
-    return this.track(sender, flushed);
+  flush(options?: CallOptions): Promise<BatchResult[]> {
+    return this.run(false, options);
+  }
+
+  /** Another name for `flush`. */
+  send(options?: CallOptions): Promise<BatchResult[]> {
+    return this.flush(options);
   }
 
   /**
-   * Returns a result for each request that the batch held, in order, whether it failed or not. Another call sends the
-   * requests that have not succeeded, and any new ones. If there are none, it sends the whole batch again, and logs a
-   * warning the first time that this repeats an increment. Adding a request begins a new batch, without the requests
-   * that succeed.
+   * Like `flush`, but throws the first failure, whose `mayHaveApplied` is about all requests of this call. A rejected
+   * request is not sent again, but fails every such call until `flush` has returned its result.
    */
-  async send(options?: CallOptions): Promise<BatchResult[]> {
-    return this.sendWith(new BatchSender(this.scope.begin(options)));
+  sendOrFail(options?: CallOptions): Promise<BatchResult[]> {
+    return this.run(true, options);
   }
 
-  /** Like `send`, but throws the first failure. Its `mayHaveApplied` is about all requests of this call. */
-  async sendOrFail(options?: CallOptions): Promise<BatchResult[]> {
+  private async run(orFail: boolean, options?: CallOptions): Promise<BatchResult[]> {
     const sender = new BatchSender(this.scope.begin(options));
-    const results = await this.sendWith(sender);
-    for (const { error } of results) if (error) throw withOutcome(error, sender.mayHaveApplied);
-    return results;
-  }
-
-  private async sendWith(sender: BatchSender): Promise<BatchResult[]> {
-    const isRepetition = !this.hasAdditions;
-    this.hasAdditions = false;
-    // Until an earlier call has ended, it is unknown which requests are left.
     while (this.sending) await sender.scope.deadline.bound(this.sending);
-    if (!isRepetition) this.sent = [...this.items];
-    else if (this.items.length === 0) this.repeatAll();
-    return this.track(sender, sender.send([...this.items]));
-  }
-
-  private repeatAll(): void {
-    this.items = [...this.sent];
-    const increment = this.items.find((item) => item.increments);
-    if (!increment || this.hasWarned) return;
-    this.hasWarned = true;
-    console.warn(
-      `coterie: send repeats an increment in the bucket '${increment.bucket.name}' that has succeeded, ` +
-        "so it can count again; use flush to send only what is pending",
-    );
-  }
-
-  private track(sender: BatchSender, call: Promise<BatchResult[]>): Promise<BatchResult[]> {
-    const results = call.finally(() => {
-      this.items = this.items.filter((item) => !sender.hasSucceeded(item));
-      this.readKeys = new Set(this.items.filter((item) => item.isRead).map((item) => item.id));
-      this.sending = undefined;
-    });
-    this.sending = Promise.allSettled([results]);
-    return results;
+    const items = [...this.items];
+    const flushed = sender
+      .flush(items)
+      .then((results) => {
+        for (const { error } of results) if (orFail && error) throw withOutcome(error, sender.mayHaveApplied);
+        const finished = new Set(items.filter((_, index) => !results[index]?.pending));
+        this.items = this.items.filter((item) => !finished.has(item));
+        return results;
+      })
+      .finally(() => {
+        this.items = this.items.filter((item) => !sender.hasSucceeded(item));
+        this.sending = undefined;
+      });
+    this.sending = Promise.allSettled([flushed]);
+    return flushed;
   }
 
   private write<T>(bucket: Bucket<T>, seen: Versioned<T>, value: T, expiry: Expiry, overwrite?: true): this {
@@ -152,15 +123,24 @@ export class Batch {
     }
     const id = `${bucket.name}/${nonEmpty("the key", key)}`;
     const isRead = fields?.op === "get";
-    if (isRead) this.readKeys.add(id);
-    const isRepeatable = bucket.resends && !(fields?.overwrite || fields?.op === "update" || this.readKeys.has(id));
+    const isRepeatable = bucket.resends && !(fields?.overwrite || fields?.op === "update");
     const line = fields && json().encode({ ...bucket.keyFields(key), ...fields });
     const isAdditive =
       fields?.op === "update" &&
       Object.entries(fields).every(([name, value]) => value === undefined || ADDITIVE_FIELDS.includes(name));
-    const counting = { increments: !!fields?.increment, hasRequestId: fields?.id !== undefined };
-    this.hasAdditions = true;
-    this.items.push({ bucket, key, id, isRead, isRepeatable, isAdditive, ...counting, line, base64: fields?.base64 });
+    const { increment, base64, contentType } = fields ?? {};
+    this.items.push({
+      bucket,
+      key,
+      id,
+      isRead,
+      isRepeatable,
+      isAdditive,
+      increments: !!increment,
+      line,
+      base64,
+      contentType,
+    });
     return this;
   }
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { invalid, nonEmpty, record, requireFunction } from "./arguments.js";
-import { type Entry, siblingsOf } from "./documents.js";
-import { CoterieError } from "./errors.js";
+import { CHARSET, duplicateField, type Entry, origins, type Sibling, siblingsOf, utf8Of } from "./documents.js";
+import { CoterieError, DecodeError } from "./errors.js";
 import { segment } from "./escaping.js";
 import { type Expiry, expiryFields, latestExpiry, splitExpiry, type WriteOptions } from "./expiry.js";
 import type { HeaderFields, Reply } from "./http.js";
@@ -18,7 +18,7 @@ import {
   strongVersion,
 } from "./transaction-attempts.js";
 import type { Request } from "./transport.js";
-import { type Codec, rejectRounded } from "./values.js";
+import { bytes, type Codec, isJson, rejectRounded, text } from "./values.js";
 
 abstract class Values<T> extends Keys<T> {
   constructor(
@@ -83,7 +83,23 @@ abstract class Values<T> extends Keys<T> {
   /** @internal A new value in a batch or transaction. */
   valueFields(seen: Versioned<T>, value: T, expiry: Expiry) {
     const base64 = Buffer.from(this.encode(seen.key, value, seen)).toString("base64");
-    return { contentType: this.codec.contentType, base64, ...expiryFields(expiry) };
+    return { contentType: this.contentTypeAfter(seen), base64, ...expiryFields(expiry) };
+  }
+
+  /** The content type of a write that replaces `seen`. Throws if the write would lose a part of its value. */
+  private contentTypeAfter(seen?: Versioned<T>): string {
+    const codec: object = this.codec;
+    const stored = (seen && origins.get(seen)) ?? [];
+    for (const sibling of isJson(codec) ? stored : []) {
+      const name = duplicateField(Buffer.from(this.input(sibling)).toString());
+      if (name === undefined) continue;
+      const detail = `cannot write back the value of '${seen?.key}': it has the field '${name}' twice`;
+      throw new DecodeError("undecodable", `${detail}, and only the last was read`);
+    }
+    const type = stored[0]?.contentType;
+    if (!type || stored.some(({ contentType }) => contentType !== type)) return this.codec.contentType;
+    if (codec === bytes) return type;
+    return codec === text || isJson(codec) ? type.replace(CHARSET, "; charset=utf-8") : this.codec.contentType;
   }
 
   private encode(key: string, value: T, seen?: Versioned<T>): Uint8Array {
@@ -95,14 +111,23 @@ abstract class Values<T> extends Keys<T> {
   }
 
   private async write(scope: Scope, key: string, value: T, expiry: HeaderFields, seen?: Versioned<T>) {
-    const headers = { "content-type": this.codec.contentType, ...expiry };
+    const contentType = this.contentTypeAfter(seen);
+    const headers = { "content-type": contentType, ...expiry };
     const write = { method: "PUT", target: this.target(key), headers, body: this.encode(key, value, seen) };
     const reply = await (seen ? this.replace(scope, write, seen.version) : this.replaceAll(scope, write));
     const written = this.written(key, value, reply);
+    origins.set(written, [{ contentType, text: "" }]);
     if (/\d/.test(Object.values(expiry).join()) && !written.expiresAt) {
       throw new CoterieError("unsupported", "the node is too old, and stored the value without its expiry", 204, true);
     }
     return written;
+  }
+
+  protected override input(sibling: Sibling): Uint8Array {
+    const codec: object = this.codec;
+    // A JSON media type has no charset.
+    const isText = codec === text || (isJson(codec) && /^text\//i.test(sibling.contentType ?? ""));
+    return isText ? utf8Of(sibling) : super.input(sibling);
   }
 
   protected decode(body: Uint8Array): T {

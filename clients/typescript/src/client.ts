@@ -158,8 +158,13 @@ export class Coterie {
   }
 
   /** Ordinary keys. `merge` combines two siblings, with the same result in any order and when repeated. */
-  bucket<T>(name: string, merge: (first: T, second: T) => T, options: Options & { codec?: Codec<T> } = {}): Bucket<T> {
-    if (typeof merge !== "function") throw new TypeError(`the bucket '${name}' needs a merge function`);
+  bucket<T>(name: string, merge: (first: T, second: T) => T, options?: Options & { codec?: Codec<T> }): Bucket<T>;
+  /** Without a merge function, reading a key that has siblings throws a `ConflictError`. */
+  bucket<T>(name: string, options?: Options & { codec?: Codec<T> }): Bucket<T>;
+  bucket<T>(name: string, second?: ((first: T, second: T) => T) | Options, third?: Options): Bucket<T> {
+    const merge = typeof second === "function" ? second : undefined;
+    if (!merge && third) requireFunction("merge", second);
+    const options: Options & { codec?: Codec<T> } = (typeof second === "function" ? third : second) ?? {};
     const { codec = json<T>(), resend = true, failOnPartial, ...others } = record(options);
     return new Bucket(this.scope.with(headersOf(others)), name, { resend, failOnPartial }, codec, merge);
   }

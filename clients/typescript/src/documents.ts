@@ -24,6 +24,11 @@ export interface Entry extends Sibling {
   siblings?: Sibling[];
 }
 
+/** The stored values behind the results of reads and writes, for a write that replaces them. */
+export const origins = new WeakMap<object, Sibling[]>();
+
+export const CHARSET = /;\s*charset\s*=\s*"?([^;"\s]+)"?/i;
+
 /** Leaves the selected members unparsed, because parsing and encoding them again could change their numbers. */
 export function parseDocument<T>(
   source: string,
@@ -57,10 +62,46 @@ export function bytesOf(sibling: Sibling): Uint8Array {
   if (sibling.json !== undefined) return text.encode(sibling.json);
   if (sibling.base64 !== undefined) return new Uint8Array(Buffer.from(sibling.base64, "base64"));
   if (sibling.text === undefined) throw new SyntaxError("the document has no value");
-  const charset = /;\s*charset\s*=\s*"?([^;"\s]+)/i.exec(sibling.contentType ?? "")?.[1] ?? "utf-8";
+  const charset = charsetOf(sibling);
   if (/^utf-?8$/i.test(charset)) return text.encode(sibling.text);
   if (/^(us-ascii|iso-8859-1)$/i.test(charset)) return new Uint8Array(Buffer.from(sibling.text, "latin1"));
   throw new RangeError(`the charset ${charset} is not supported`);
+}
+
+const charsetOf = ({ contentType = "" }: Sibling) => CHARSET.exec(contentType)?.[1] ?? "utf-8";
+
+/** Converts a value from the charset that its content type names. */
+export function utf8Of(sibling: Sibling): Uint8Array {
+  if (sibling.text !== undefined) return text.encode(sibling.text);
+  const [body, charset] = [bytesOf(sibling), charsetOf(sibling)];
+  return /^utf-?8$/i.test(charset) ? body : text.encode(decodeText(body, charset.toLowerCase()));
+}
+
+/** `TextDecoder` follows the web, where ASCII and Latin-1 mean windows-1252, and UTF-16 is always little-endian. */
+function decodeText(body: Uint8Array, charset: string): string {
+  const isAscii = /ascii|^ansi_x3/.test(charset);
+  if (isAscii && body.some((byte) => byte > 127)) throw new TypeError(`it is not valid ${charset}`);
+  if (isAscii || /^(iso[-_]?8859[-_]?1(:1987)?|l(atin)?1)$/.test(charset)) return Buffer.from(body).toString("latin1");
+  const hasMark = charset === "utf-16";
+  const label = hasMark && !(body[0] === 0xff && body[1] === 0xfe) ? "utf-16be" : charset;
+  const decoder = new TextDecoder(label, { fatal: true, ignoreBOM: !hasMark });
+  // Without `stream`, some versions of Node.js decode windows-1252 as Latin-1.
+  return decoder.decode(body, { stream: true }) + decoder.decode();
+}
+
+/** Returns a name that an object of a valid JSON text has twice. `JSON.parse` keeps only its last value. */
+export function duplicateField(source: string): string | undefined {
+  const objects: Set<string>[] = [];
+  for (const [token, quoted, colon] of source.matchAll(/("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g)) {
+    if (token === "{") objects.push(new Set());
+    else if (token === "}") objects.pop();
+    else if (quoted && colon) {
+      const name: string = quoted.includes("\\") ? JSON.parse(quoted) : quoted.slice(1, -1);
+      if (objects.at(-1)?.has(name)) return name;
+      objects.at(-1)?.add(name);
+    }
+  }
+  return undefined;
 }
 
 /** Makes a failure wait for the access to its field, so that the rest of a page or map stays readable. */

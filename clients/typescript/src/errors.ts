@@ -37,7 +37,7 @@ export const isTransient = (status: number) => [429, 502, 503, 504].includes(sta
 export const isRetriable = (status: number) => isTransient(status) || status === 507;
 /** Whether repeating the request is of no use. A partial write is already stored. */
 export const isRejection = ({ code, status }: CoterieError) =>
-  code === "partial" || (status >= 300 && status < 500 && status !== 408 && status !== 429);
+  code === "partial" || code === "id-expired" || (status >= 300 && status < 500 && status !== 408 && status !== 429);
 export const hasCode = (error: unknown, code: string): error is CoterieError =>
   error instanceof CoterieError && error.code === code;
 

@@ -1,6 +1,6 @@
 import { invalid, nonEmpty, record } from "./arguments.js";
 import { AttemptTag } from "./attempts.js";
-import { bytesOf, type Entry, failOnAccess, parseDocument, type Sibling, siblingsOf } from "./documents.js";
+import { bytesOf, type Entry, failOnAccess, origins, parseDocument, type Sibling, siblingsOf } from "./documents.js";
 import { ConflictError, CoterieError, DecodeError, partialWrite } from "./errors.js";
 import { escapeKey, query, segment, unescapeKey } from "./escaping.js";
 import { latestExpiry } from "./expiry.js";
@@ -141,7 +141,7 @@ export abstract class Keys<T> {
     return { result, resent };
   }
 
-  /** Lists one page of keys. */
+  /** Lists one page of keys. `after` is any key, such as the `next` of the previous page. */
   async page(
     prefix = "",
     options: CallOptions & { after?: string | undefined; limit?: number } = {},
@@ -222,6 +222,11 @@ export abstract class Keys<T> {
 
   protected abstract decode(body: Uint8Array, sibling: Sibling, key: string): T;
 
+  /** The bytes that `decode` gets. */
+  protected input(sibling: Sibling): Uint8Array {
+    return bytesOf(sibling);
+  }
+
   protected undecodable(what: string, cause: unknown): CoterieError {
     return new DecodeError("undecodable", `${what} in '${this.name}': ${cause}`, 0, false, cause);
   }
@@ -233,16 +238,21 @@ export abstract class Keys<T> {
     for (const sibling of siblings) {
       let next: T;
       try {
-        const body = bytesOf(sibling);
+        const body = this.input(sibling);
         next = this.decode(body, sibling, key);
         inexact = inexactIn(body)?.concat(inexact) ?? inexact;
       } catch (cause) {
         throw cause instanceof ConflictError ? cause : this.undecodable(`a value of '${key}'`, cause);
       }
+      if (value !== undefined && !this.merge) {
+        const detail = `'${key}' has siblings, but the bucket '${this.name}' has no merge function`;
+        throw new ConflictError("conflict", detail, 409);
+      }
       value = value === undefined ? next : this.merge?.(value, next);
       if (value === undefined || value === null) throw new TypeError(`merging '${key}' returned ${value}`);
     }
     const result = { key, value, version, expiresAt: latestExpiry(siblings) };
+    origins.set(result, siblings);
     noteInexact(result, inexact);
     noteInexact(value, inexact);
     return result;

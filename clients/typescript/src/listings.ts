@@ -49,8 +49,9 @@ export async function keyPage(
   after?: string,
   limit = 1000,
 ): Promise<KeyPage> {
-  const page = await readPage<string>(scope, path, { prefix: escapeKey("the prefix", prefix), limit, after });
-  return { ...page, keys: page.keys.map(unescapeKey) };
+  const bounds = { prefix: escapeKey("the prefix", prefix), after: after ? escapeKey("after", after) : undefined };
+  const page = await readPage<string>(scope, path, { ...bounds, limit });
+  return { ...page, keys: page.keys.map(unescapeKey), ...(page.next && { next: unescapeKey(page.next) }) };
 }
 
 /** Logs a warning if a page is incomplete, which takes a sloppy quorum or R + W <= N. */

@@ -1,4 +1,4 @@
-import { randomUUID } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { invalid, record, rejectUnknown } from "./arguments.js";
 import { failOnAccess, parseDocument, type Sibling } from "./documents.js";
 import { ConflictError } from "./errors.js";
@@ -27,7 +27,7 @@ export interface MapChanges {
 }
 
 export interface MapUpdateOptions extends WriteOptions {
-  /** True or a unique id. It makes increments count once, so the update is resent after an unknown outcome. */
+  /** True or any unique text. It makes increments count once, so the update is resent after an unknown outcome. */
   once?: boolean | string;
   /** Limits the removals to what this read returned. */
   seen?: Versioned<MapValue>;
@@ -35,27 +35,47 @@ export interface MapUpdateOptions extends WriteOptions {
 
 const MAP_TYPE = "application/vnd.coterie.map+json";
 
+/** A node accepts only short ids of a few characters, so any other is hashed. */
 export function requestId(once: boolean | string = false, header?: string): string | undefined {
-  if (typeof once === "boolean") return once ? (header ?? randomUUID()) : undefined;
-  if (typeof once === "string" && /^[\w.-]{1,64}$/.test(once)) return once;
-  throw new TypeError(`once is '${once}', but an id must be 1 to 64 of A-Z a-z 0-9 . _ -`);
+  if (typeof once === "boolean") return once ? requestId(header ?? randomUUID()) : undefined;
+  if (typeof once !== "string" || !once || /\p{Surrogate}/u.test(once)) {
+    throw invalid("once", once, "true, or valid Unicode text that is not empty");
+  }
+  return /^[\w.-]{1,64}$/.test(once) ? once : createHash("sha256").update(once).digest("hex");
+}
+
+const isNone = (items: unknown) => items === undefined || (Array.isArray(items) && items.length === 0);
+
+function isEmpty({ enable, disable, clear, increment = {}, assign = {}, add = {}, remove = {} }: MapChanges): boolean {
+  const fields = (change: object) => Object.values(record(change, "a map operation"));
+  return (
+    [enable, disable, clear, ...fields(add), ...fields(remove)].every(isNone) &&
+    [...fields(increment), ...fields(assign)].every((value) => value === undefined)
+  );
 }
 
 /** Checks the changes, and drops the removals if `seen` found no map. Returns nothing if no change is left. */
-export function effectiveChanges(changes: MapChanges, seen?: Versioned<MapValue>): MapChanges | undefined {
+export function effectiveChanges(
+  changes: MapChanges,
+  hasExpiry: boolean,
+  seen?: Versioned<MapValue>,
+): MapChanges | undefined {
   const { remove, disable, clear, ...others } = record(changes, "the changes argument");
   const { increment, add, assign, enable, ...unknown } = others;
   rejectUnknown(unknown, "map operation");
-  if (!seen) return changes;
-  if (!isVersioned(seen)) throw invalid("seen", seen, "the result of a read");
-  if (assign && inexactIn(seen)) rejectRounded(json().encode(assign), inexactIn(seen));
-  if (seen.version) return changes;
-  return increment || add || assign || enable ? others : undefined;
+  if (seen) {
+    if (!isVersioned(seen)) throw invalid("seen", seen, "the result of a read");
+    if (assign && inexactIn(seen)) rejectRounded(json().encode(assign), inexactIn(seen));
+    if (!seen.version) return isEmpty(others) ? undefined : others;
+  }
+  if (!isEmpty(changes)) return changes;
+  // A node rejects an empty update, so an expiry alone is sent with a removal of nothing.
+  return hasExpiry ? { disable: [randomUUID()] } : undefined;
 }
 
 /** Maps of counters, sets, registers and flags, which merge concurrent updates by themselves. */
 export class MapBucket extends Keys<MapValue> {
-  /** Applies the changes atomically, removals first. */
+  /** Applies the changes atomically, removals first. An update without changes succeeds, and only sets its expiry. */
   async update(key: string, changes: MapChanges, options: MapUpdateOptions = {}): Promise<void> {
     const { once, seen, ...others } = record(options);
     const [headers, call] = splitExpiry(others);
@@ -63,16 +83,17 @@ export class MapBucket extends Keys<MapValue> {
     const target = this.target(key);
     const id = requestId(once, scope.header(REQUEST_ID));
     const request = (document?: MapChanges) => document && jsonRequest("POST", target, document);
-    let write = request(effectiveChanges(changes, seen));
+    const hasExpiry = Object.keys(headers).length > 0;
+    let write = request(effectiveChanges(changes, hasExpiry, seen));
     let context = seen?.version;
     let resend = id !== undefined;
     let lacksOverlap: boolean | undefined;
-    if (id && !seen && (changes.remove || changes.disable || changes.clear)) {
+    if (write && id && !seen && (changes.remove || changes.disable || changes.clear)) {
       // Without a context, an attempt that a frozen node runs late would remove newer additions.
       const read = await this.readBeforeWrite(scope.without("coterie-r"), target);
       ({ context, lacksOverlap } = read);
       if (read.shortfall) resend = false;
-      else if (!context) write = request(effectiveChanges(changes, { key }));
+      else if (!context) write = request(effectiveChanges(changes, hasExpiry, { key }));
     }
     if (id) headers[REQUEST_ID] = id;
     if (context) headers[CONTEXT] = context;

@@ -1,8 +1,15 @@
+import { randomUUID } from "node:crypto";
+import { inspect } from "node:util";
+import { isDate } from "node:util/types";
 import { invalid } from "./arguments.js";
 import { DecodeError } from "./errors.js";
 import { findRounded, inexactIn, inexactNumbers, markParsed, noteInexact } from "./numbers.js";
 
-/** Converts values to bytes and back. Whatever `decode` throws becomes a `DecodeError`. */
+/**
+ * Converts values to bytes and back. Whatever `decode` throws becomes a `DecodeError`. `json()` and `text` read text in
+ * its stored charset. With them and `bytes`, a write that replaces a read keeps the stored content type. Your own codec
+ * gets the stored bytes, and always writes its own content type.
+ */
 export interface Codec<T> {
   contentType: string;
   encode(value: T): Uint8Array;
@@ -32,18 +39,30 @@ export const text: Codec<string> = {
   decode: (body) => decoder.decode(body),
 };
 
+/** Stands for -0, which `JSON.stringify` would write as 0. */
+const NEGATIVE_ZERO = randomUUID();
+
+const jsonCodecs = new WeakSet<object>();
+
+export const isJson = (codec: object) => jsonCodecs.has(codec);
+
 /** JSON values. `validate` may check each parsed value, and throw. */
 export function json<T>(validate = (value: unknown) => value as T): Codec<T> {
-  return {
+  const codec: Codec<T> = {
     contentType: "application/json",
     encode(value) {
       const inexact = new Set<string[]>();
-      const source = JSON.stringify(value, (_name, member) => {
+      let hasNegativeZero = false;
+      let source = JSON.stringify(value, function (name, member) {
         const numbers = inexactIn(member);
         if (numbers) inexact.add(numbers);
-        return rejectLossy(member);
+        rejectLossy(this, name, member);
+        if (!Object.is(member, -0)) return member;
+        hasNegativeZero = true;
+        return NEGATIVE_ZERO;
       });
       if (source === undefined) throw invalid("the value", value, "JSON");
+      if (hasNegativeZero) source = source.replaceAll(`"${NEGATIVE_ZERO}"`, "-0");
       return rejectRounded(encoder.encode(source), [...inexact].flat());
     },
     decode(body) {
@@ -56,6 +75,8 @@ export function json<T>(validate = (value: unknown) => value as T): Codec<T> {
       return validate(JSON.parse(source, (_name, member) => markParsed(member, inexact)));
     },
   };
+  jsonCodecs.add(codec);
+  return codec;
 }
 
 /** A read may round a long decimal, but a write must not store the result. */
@@ -65,14 +86,29 @@ export function rejectRounded(body: Uint8Array, inexact: string[] = []): Uint8Ar
   throw new DecodeError("undecodable", `the write would round ${number} to ${Number(number)}; use an exact codec`);
 }
 
-function rejectLossy(value: unknown): unknown {
-  if (
-    value instanceof Set ||
-    value instanceof Map ||
-    value instanceof Promise ||
-    (typeof value === "number" && !Number.isFinite(value))
-  ) {
-    throw new TypeError(`JSON cannot represent ${value}`);
+/** `member` is the result of the value's `toJSON`, if it has one. */
+function rejectLossy(holder: Record<string, unknown>, name: string, member: unknown): void {
+  if (isRepresentable(holder, name, member)) return;
+  const shown = inspect(holder[name], { depth: 0, breakLength: Infinity, maxArrayLength: 5 });
+  throw new TypeError(`JSON cannot represent ${shown}${name && ` in '${name}'`}`);
+}
+
+function isRepresentable(holder: Record<string, unknown>, name: string, member: unknown): boolean {
+  switch (typeof member) {
+    case "number":
+      return Number.isFinite(member);
+    case "symbol":
+      return false;
+    case "undefined":
+    case "function":
+      // An object omits it, but an array would have null.
+      return !Array.isArray(holder);
+    case "object":
+      // The `toJSON` of an invalid date returns null, and that of a buffer an object.
+      if (member === null) return !isDate(holder[name]);
+      if (Array.isArray(member)) return true;
+      return Object.prototype.toString.call(member) === "[object Object]" && !ArrayBuffer.isView(holder[name]);
+    default:
+      return true;
   }
-  return value;
 }

@@ -1,4 +1,4 @@
-// Concurrent flushes, their memory, and the warning of `send`. The scenarios have the rules that all clients share.
+// Concurrent flushes, their memory, and expired ids. The scenarios have the rules that all clients share.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
@@ -50,24 +50,24 @@ test("a batch keeps no request that a flush has finished", async () => {
   assert.equal(keys(), null);
 });
 
-test("send warns once when it repeats an increment that has succeeded", async (context) => {
-  const { mock } = context.mock.method(console, "warn", () => {});
-  const client = new FakeNodes(respond).client();
+test("an increment with an unknown outcome fails once its id has expired", async (context) => {
+  let [minutes, status] = [0, 429];
+  context.mock.method(Date, "now", () => minutes * 60_000);
+  const nodes = new FakeNodes(({ body }) => body.replace(/.+/g, `{"status":${status}}`));
+  const client = nodes.client({ attempts: 1 });
   const maps = client.maps("b");
-  const batches = [
-    client.batch().update(maps, "a", { enable: ["flag"] }),
-    client.batch().update(maps, "a", VISIT).update(maps, "bad", VISIT),
-    client.batch().update(maps, "a", VISIT),
-  ];
-  const warnings = [];
-  for (const batch of batches) {
-    for (let round = 0; round < 3; round++) {
-      await batch.send();
-      warnings.push(mock.callCount());
-    }
-  }
-  assert.deepEqual(warnings, [0, 0, 0, 0, 0, 0, 0, 1, 1]);
-  assert.match(String(mock.calls[0]?.arguments), /repeats an increment in the bucket 'b'.*use flush/);
+  const batch = client.batch().update(maps, "old", VISIT);
+  await batch.flush();
+  [minutes, status] = [60, 503];
+  await batch.update(maps, "flag", { enable: ["a"] }).flush();
+  minutes = 69;
+  assert.ok((await batch.update(maps, "young", VISIT).flush()).every(({ pending }) => pending));
+  [minutes, status] = [70, 204];
+  const [old, ...others] = await batch.flush();
+  assert.deepEqual([old.error?.code, old.error?.mayHaveApplied, old.pending], ["id-expired", true, undefined]);
+  assert.equal(keysOf(others.filter(({ error }) => !error)), "flag,young");
+  assert.doesNotMatch(nodes.requests.at(-1)?.body ?? "", /"old"/);
+  assert.deepEqual(await batch.flush(), []);
 });
 
 test("a request through the option fetch names the client's version", async () => {

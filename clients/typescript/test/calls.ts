@@ -49,8 +49,12 @@ test("a range keeps odd keys and exact bytes, and fails only an undecodable entr
   await batch.sendOrFail();
   assert.equal((await raw.get("..")).value, "0");
   const { next } = await raw.page("a/", { limit: 1 });
-  assert.equal(next, "a/%25");
-  assert.deepEqual((await raw.page("", { after: next })).keys, ["a/😀", "a/\udcff"]);
+  assert.equal(next, "a/%");
+  await raw.add("b\udcfe", "0");
+  await raw.add("b\udcff", "0");
+  const after = (await raw.page("b", { limit: 1 })).next;
+  assert.deepEqual((await raw.page("b", { after })).keys, ["b\udcff"]);
+  assert.deepEqual((await raw.page("a/", { after: next })).keys, ["a/😀", "a/\udcff"]);
   const found = [];
   for await (const { key, value } of raw.range("a/", { from: "a/%", pageSize: 1 })) found.push([key, value]);
   assert.deepEqual(found, stored);

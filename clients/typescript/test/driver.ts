@@ -139,6 +139,10 @@ async function request(verb: string, key: string, words: string[]): Promise<unkn
       return maps.update(key, { assign: { title: "Home" }, enable: ["a", "b"] });
     case "map-trim":
       return maps.update(key, { clear: ["n"], disable: ["a"] }, { seen: await maps.get(key) });
+    case "map-nothing":
+      return maps.update(key, { add: { tags: [] } }, { once: true, ...expiry });
+    case "map-expires":
+      return `${(await maps.get(key)).expiresAt !== undefined}`;
     case "map-swap":
       return maps.update(key, { disable: ["a"], enable: ["c"] }, { once: true });
     case "tracked-add":
@@ -166,6 +170,12 @@ async function requestForManyKeys(verb: string, key: string, words: string[]): P
   switch (verb.replace("strong-", "")) {
     case "keys":
       return (await collect(bucket.keys(key, { pageSize: 2 }))).join(" ");
+    case "page":
+      return (await bucket.page("", { after: key })).keys.join(" ");
+    case "unmerged":
+      return see(await client.bucket<string[]>(name).get(key));
+    case "send-or-fail":
+      return batch.sendOrFail();
     case "get-listed": {
       const keys = await collect(bucket.keys("", { pageSize: 2 }));
       return (await Promise.all(keys.map((each) => bucket.get(each)))).map(see).join(", ");
@@ -222,6 +232,7 @@ function queue(requests: string[][]): void {
   for (const [verb, key = "", ...value] of requests) {
     if (verb === "add" || verb === "overwrite") batch[verb](lists, key, value);
     else if (verb === "get" || verb === "delete") batch[verb](lists, key);
+    else if (verb === "nothing") batch.update(maps, key, {});
     else if (verb === "put") batch.put(lists, seen, value);
     else batch.update(maps, key, { increment: { n: 1 } }, { once: value.includes("once") });
   }

@@ -15,7 +15,7 @@ await assert.rejects(
   bucket.update("k", () => undefined),
   /use delete/,
 );
-await assert.rejects(client.maps("b").update("k", {}, { once: "" }), /1 to 64/);
+for (const once of ["", "a\udc80"]) await assert.rejects(client.maps("b").update("k", {}, { once }), /once is/);
 assert.throws(() => json().decode(text.encode("[-9007199254740993]")), /exceeds 2\^53/);
 assert.throws(() => json().decode(text.encode("[36028797018963968]")), /exceeds 2\^53/);
 for (const number of ["9007199254740993.0", "1.0000000000000001", "0.123456789012345677", "1e-400"])

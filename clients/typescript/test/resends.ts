@@ -66,7 +66,7 @@ test("the attempt on a frozen node is abandoned before the next one is sent", as
   assert.equal(lettered(events), "a.1 abandoned a.2");
 });
 
-test("concurrent sends of a batch take turns, and an addition drops only what succeeds", async () => {
+test("concurrent sends of a batch take turns, and return each result once", async () => {
   const script = ['{"status":204}\n{"status":403}'];
   const client = new FakeNodes(() => script.shift() ?? '{"status":204}\n{"status":204}').client();
   const maps = client.maps("b");
@@ -74,7 +74,7 @@ test("concurrent sends of a batch take turns, and an addition drops only what su
   const sends = await Promise.all([batch.send(), batch.update(maps, "c", VISIT).send(), batch.send()]);
   assert.deepEqual(
     sends.map((results) => results.map(({ key }) => key).join()),
-    ["a,b,absent", "b,c", "b,c"],
+    ["a,b,absent", "c", ""],
   );
   const additions = await Promise.all(["d", "e", "f"].map((key) => batch.update(maps, key, VISIT).send()));
   assert.equal(additions.flatMap((results) => results.map(({ key }) => key)).join(), "d,e,f");

@@ -3,10 +3,10 @@ package coterie.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,14 +40,16 @@ public final class Batch {
     private static final Set<String> ADDITIVE_FIELDS =
             Set.of("op", "bucket", "key", "id", "increment", "add", "enable");
 
+    /** A node keeps a request id for 10 minutes. The last of them is left for the resend itself. */
+    private static final long MAX_ID_AGE_MILLIS = 9 * 60_000;
+
     enum Trait {
         READ,
         /** It can be sent twice to a bucket that keeps siblings. */
         REPEATABLE,
         /** It has only {@link #ADDITIVE_FIELDS}. */
         ADDITIVE,
-        INCREMENT,
-        HAS_ID
+        INCREMENT
     }
 
     /**
@@ -55,6 +58,7 @@ public final class Batch {
      * @param value the value of a put, or null
      * @param line the request as a line of NDJSON, or null if there is nothing to send
      * @param failure why it has last failed, with an unknown outcome if any call has left one
+     * @param sentAtMillis when the earliest flush that may have applied it has sent it
      */
     @SuppressWarnings("ArrayRecordComponent") // records of this type are never compared
     record Item(
@@ -63,7 +67,8 @@ public final class Batch {
             Set<Trait> traits,
             byte @Nullable [] value,
             byte @Nullable [] line,
-            @Nullable CoterieException failure) {
+            @Nullable CoterieException failure,
+            long sentAtMillis) {
         String target() {
             return bucket.request("GET", key).target();
         }
@@ -89,30 +94,26 @@ public final class Batch {
                     || (traits.contains(Trait.ADDITIVE) && other.traits.contains(Trait.ADDITIVE));
         }
 
-        Item asUnrepeatable() {
-            Set<Trait> changed = EnumSet.copyOf(traits);
-            changed.remove(Trait.REPEATABLE);
-            return new Item(bucket, key, changed, value, line, failure);
+        Item withFailure(CoterieException cause) {
+            return new Item(bucket, key, traits, value, line, cause, sentAtMillis);
         }
 
-        Item withFailure(@Nullable CoterieException cause) {
-            return new Item(bucket, key, traits, value, line, cause);
+        Item sentAt(long nowMillis) {
+            return isUnknown()
+                    ? this
+                    : new Item(bucket, key, traits, value, line, failure, nowMillis);
         }
 
-        /** Gives an increment a request id, unless it has one. */
-        Item countingOnce() {
-            if (line == null
-                    || !traits.contains(Trait.INCREMENT)
-                    || traits.contains(Trait.HAS_ID)) {
-                return this;
-            }
-            Set<Trait> changed = EnumSet.copyOf(traits);
-            changed.add(Trait.HAS_ID);
-            String fields = new String(line, UTF_8).substring(1);
-            String withId = "{\"id\":\"" + UUID.randomUUID() + "\"," + fields;
-            return new Item(bucket, key, changed, value, withId.getBytes(UTF_8), failure);
+        /** Whether it is an increment that a resend could count twice. */
+        boolean hasExpiredId(long nowMillis) {
+            return traits.contains(Trait.INCREMENT)
+                    && isUnknown()
+                    && nowMillis - sentAtMillis > MAX_ID_AGE_MILLIS;
         }
     }
+
+    /** The wall clock, because a monotonic one stops while the machine is suspended. */
+    private final InstantSource clock;
 
     private final Coterie client;
 
@@ -125,42 +126,46 @@ public final class Batch {
     // The rest is guarded by this.
     private long nextPosition;
 
-    /** The requests of the first send after the last addition or flush. Null until that send. */
-    private @Nullable List<Item> sent;
-
-    /** Completes once all calls so far have ended. */
+    /** Completes once all flushes so far have ended. */
     private CompletableFuture<Void> idle = CompletableFuture.completedFuture(null);
 
-    /** Completes once the latest flush has ended. */
-    private CompletableFuture<Void> flushed = idle;
-
-    private boolean hasWarned;
-
-    Batch(Coterie client) {
+    Batch(Coterie client, InstantSource clock) {
         this.client = client;
+        this.clock = clock;
     }
 
     /** Adds a {@linkplain Bucket#get read}. */
     public Batch get(Bucket<?> bucket, String key) {
-        return append("get", bucket, key, null, null);
+        return append(newEntry("get", bucket, key), bucket, key, null);
     }
 
     /** Adds a {@linkplain Bucket#put write that replaces a previously read version}. */
     public <T> Batch put(Bucket<T> bucket, Versioned<T> previous, T value) {
         RoundedReads.requireExact(previous);
-        return append(
-                "put", bucket, previous.key(), previous.version(), bucket.codec().encode(value));
+        String type = bucket.codec().contentTypeAfter(previous);
+        byte[] bytes = bucket.codec().encode(value);
+        if (!type.equals(bucket.codec().contentType())) {
+            // A copy, because the array may be the application's.
+            bytes = StoredTypes.mark(bytes.clone(), type);
+        }
+        ObjectNode entry = newEntry("put", bucket, previous.key()).put("contentType", type);
+        if (previous.version() != null) {
+            entry.put("context", previous.version());
+        }
+        return append(entry, bucket, previous.key(), bytes);
     }
 
     /** Adds a {@linkplain Bucket#add write that replaces nothing}. */
     public <T> Batch add(Bucket<T> bucket, String key, T value) {
-        return append("put", bucket, key, null, bucket.codec().encode(value));
+        return put(bucket, new Versioned<>(key, Optional.empty(), null), value);
     }
 
     /** Adds an {@linkplain Bucket#overwrite overwrite}. */
     public <T> Batch overwrite(Bucket<T> bucket, String key, T value) {
         return append(
-                newEntry("put", bucket, key).put("overwrite", true),
+                newEntry("put", bucket, key)
+                        .put("overwrite", true)
+                        .put("contentType", bucket.codec().contentType()),
                 bucket,
                 key,
                 bucket.codec().encode(value));
@@ -178,7 +183,9 @@ public final class Batch {
             // A delete without a context would also remove values written after the read.
             return append(bucket, previous.key(), EnumSet.of(Trait.REPEATABLE), null, null);
         }
-        return append("delete", bucket, previous.key(), previous.version(), null);
+        ObjectNode entry =
+                newEntry("delete", bucket, previous.key()).put("context", previous.version());
+        return append(entry, bucket, previous.key(), null);
     }
 
     /** Adds a {@linkplain MapBucket#getVersioned read of a map}. */
@@ -188,11 +195,17 @@ public final class Batch {
 
     /**
      * Adds an {@linkplain MapBucket#update update of a map}. After an unknown outcome, only another
-     * call repeats it. With {@link #send}, its increments then need {@link MapChanges#once()}.
+     * flush repeats it.
      */
     public Batch update(MapBucket maps, String key, Consumer<MapChanges> changes) {
         ObjectNode entry = newEntry("update", maps.bucket(), key);
-        MapChanges.of(changes, () -> UUID.randomUUID().toString()).addTo(entry);
+        MapChanges update =
+                MapChanges.of(changes, () -> UUID.randomUUID().toString())
+                        .carrying(maps.bucket().expiry());
+        if (update.isEmpty()) {
+            return append(maps.bucket(), key, EnumSet.of(Trait.ADDITIVE), null, null);
+        }
+        update.addTo(entry);
         maps.bucket().expiry().addTo(entry);
         Set<Trait> traits = EnumSet.of(Trait.ADDITIVE);
         entry.fieldNames()
@@ -203,9 +216,9 @@ public final class Batch {
                 });
         if (entry.has("increment")) {
             traits.add(Trait.INCREMENT);
-        }
-        if (entry.has("id")) {
-            traits.add(Trait.HAS_ID);
+            if (!entry.has("id") && client.allowsResends()) {
+                entry.put("id", UUID.randomUUID().toString());
+            }
         }
         return append(maps.bucket(), key, traits, null, entry);
     }
@@ -218,22 +231,9 @@ public final class Batch {
                 .put("key", KeyText.escape(key));
     }
 
-    private Batch append(
-            String op,
-            Bucket<?> bucket,
-            String key,
-            @Nullable String context,
-            byte @Nullable [] value) {
-        ObjectNode entry = newEntry(op, bucket, key);
-        if (context != null) {
-            entry.put("context", context);
-        }
-        return append(entry, bucket, key, value);
-    }
-
     private Batch append(ObjectNode entry, Bucket<?> bucket, String key, byte @Nullable [] value) {
         if (value != null) {
-            entry.put("contentType", bucket.codec().contentType()).put("base64", value);
+            entry.put("base64", value);
             bucket.expiry().addTo(entry);
         }
         Set<Trait> traits = EnumSet.noneOf(Trait.class);
@@ -253,8 +253,7 @@ public final class Batch {
             byte @Nullable [] value,
             @Nullable ObjectNode entry) {
         byte[] line = entry == null ? null : (entry + "\n").getBytes(UTF_8);
-        pending.put(nextPosition++, new Item(bucket, key, traits, value, line, null));
-        sent = null;
+        pending.put(nextPosition++, new Item(bucket, key, traits, value, line, null, 0));
         return this;
     }
 
@@ -263,19 +262,51 @@ public final class Batch {
      * that still fails after this call's retries is {@linkplain Result#isPending pending}, and the
      * next flush sends it. Later requests for its key wait with it.
      *
-     * <p>A flush begins once the batch's earlier calls have ended. It gives each increment a
-     * {@linkplain MapChanges#once() request id}, so that a resend within 10 minutes counts once.
-     * With {@link Options#withoutResends}, it adds no ids, and an unknown outcome is final.
+     * <p>A flush begins once the batch's earlier flushes have ended, and has the options of the
+     * client that created the batch. Each increment has a {@linkplain MapChanges#once() request
+     * id}, so that a resend counts once. If its outcome is still unknown after 9 minutes, it fails
+     * with the code {@code id-expired}. With {@link Options#withoutResends}, the batch adds no ids,
+     * and an unknown outcome is final.
      *
      * @return a result for each request that the batch held when this flush began, in order; check
      *     each one, because the future does not fail
      */
-    public synchronized CompletableFuture<List<Result>> flush() {
+    public CompletableFuture<List<Result>> flush() {
+        return runFlush(results -> results);
+    }
+
+    /** Another name for {@link #flush()}. */
+    public CompletableFuture<List<Result>> send() {
+        return flush();
+    }
+
+    /**
+     * Like {@link #flush()}, but fails with the first failure, whose {@link
+     * CoterieException#mayHaveApplied} is about all requests of this call. A rejected request is
+     * not sent again, but fails every such call until {@code flush} has returned its result.
+     */
+    public CompletableFuture<List<Result>> sendOrFail() {
+        return runFlush(Batch::requireSuccess);
+    }
+
+    private static List<Result> requireSuccess(List<Result> results) {
+        for (Result result : results) {
+            if (result.failure != null) {
+                boolean mayHaveApplied =
+                        results.stream()
+                                .anyMatch(each ->
+                                        each.isUnknown()
+                                                || (each.failure == null && !each.item.isRead()));
+                throw mayHaveApplied ? result.failure.asUnknown() : result.failure;
+            }
+        }
+        return results;
+    }
+
+    private synchronized CompletableFuture<List<Result>> runFlush(
+            UnaryOperator<List<Result>> check) {
         Flush flush = new Flush();
-        CompletableFuture<List<Result>> result =
-                track(after(idle, flush::run), flush::dropRejected);
-        flushed = idle;
-        return result;
+        return track(Cancellation.map(after(idle, flush::run), check), flush::dropRejected);
     }
 
     /** Changes the thread, so that a long line of waiting calls does not overflow the stack. */
@@ -340,7 +371,7 @@ public final class Batch {
                             item.isUnknown() ? earlier.asUnknown() : earlier.asNotApplied();
                     results.put(position, new Result(item, List.of(), null, failure).asPending());
                 } else {
-                    Item next = client.allowsResends() ? item.countingOnce() : item;
+                    Item next = item.sentAt(clock.millis());
                     pending.replace(position, next);
                     ready.put(position, next);
                 }
@@ -373,74 +404,11 @@ public final class Batch {
     }
 
     private synchronized SortedMap<Long, Item> beginFlush() {
-        sent = null;
         return new TreeMap<>(pending);
     }
 
     private boolean isFinal(CoterieException failure) {
         return failure.isRejection() || (failure.mayHaveApplied() && !client.allowsResends());
-    }
-
-    /**
-     * Sends the requests, in several parts if they exceed a node's limits. Each request is retried
-     * by the same rules as outside a batch, but overwrites, deletes without a version and updates
-     * of maps are not resent after an unknown outcome. The options of the client that created the
-     * batch apply.
-     *
-     * <p>Calling this again sends the requests that have not succeeded, also if the earlier call is
-     * cancelled or still running, and any that were added since. If there are none, it sends the
-     * whole batch again. Adding a request after a send begins a new batch, without the requests
-     * that succeed. The first repetition of an increment that has succeeded logs a warning. {@link
-     * #flush} never repeats one, and this call waits for the flushes before it.
-     *
-     * @return a result for each request of this call, in order; check each one, because the future
-     *     does not fail
-     */
-    public synchronized CompletableFuture<List<Result>> send() {
-        return track(after(flushed, this::sendPending), () -> {});
-    }
-
-    private synchronized CompletableFuture<List<Result>> sendPending() {
-        if (sent == null) {
-            sent = List.copyOf(pending.values());
-        } else if (pending.isEmpty()) {
-            warnOfIncrements(sent);
-            // At new positions, which a late success of an earlier call does not remove.
-            sent.forEach(item -> pending.put(nextPosition++, item.withFailure(null)));
-        }
-        SortedMap<Long, Item> items = new TreeMap<>();
-        // A later write of these keys is not resent, because the repeated read would see it.
-        Set<List<String>> readKeys = new HashSet<>();
-        pending.forEach((position, item) -> {
-            if (item.isRead()) {
-                readKeys.add(item.bucketAndKey());
-            }
-            boolean followsRead = !item.isRead() && readKeys.contains(item.bucketAndKey());
-            items.put(position, followsRead ? item.asUnrepeatable() : item);
-        });
-        return Cancellation.map(start(items), this::markPending);
-    }
-
-    private List<Result> markPending(List<Result> results) {
-        return results.stream()
-                .map(each ->
-                        each.failure == null || isFinal(each.failure) ? each : each.asPending())
-                .toList();
-    }
-
-    private void warnOfIncrements(List<Item> repeated) {
-        for (Item item : repeated) {
-            if (!hasWarned && item.traits().contains(Trait.INCREMENT)) {
-                hasWarned = true;
-                System.getLogger("coterie.client")
-                        .log(
-                                System.Logger.Level.WARNING,
-                                "send repeats an increment in the bucket '"
-                                        + item.bucket().name()
-                                        + "' that has succeeded, so it can count again; use flush"
-                                        + " to send only what is pending");
-            }
-        }
     }
 
     /** Sends these requests, and keeps {@link #pending} current, also if the call is cancelled. */
@@ -458,7 +426,7 @@ public final class Batch {
                                 positions.get(i), (position, item) -> item.withFailure(overall));
                     }
                 };
-        return new BatchSender(client, items, listener).send();
+        return new BatchSender(client, clock, items, listener).send();
     }
 
     /**
@@ -487,17 +455,6 @@ public final class Batch {
                     }
                 });
         return result;
-    }
-
-    /** Like {@link #send}, but fails with the first request's failure, if there is one. */
-    public CompletableFuture<List<Result>> sendOrFail() {
-        return Cancellation.write(
-                Cancellation.map(
-                        send(),
-                        results -> {
-                            results.forEach(Result::requireSuccess);
-                            return results;
-                        }));
     }
 
     /** The result of one request. */
@@ -590,20 +547,15 @@ public final class Batch {
                                 + bucket.name()
                                 + "'");
             }
-            requireSuccess();
-            return bucket.mergeSiblings(item.key(), values.stream(), context)
-                    .markPartialIf(isPartial);
+            if (failure != null) {
+                throw failure;
+            }
+            return bucket.mergeSiblings(item.key(), values, context).markPartialIf(isPartial);
         }
 
         /** Like {@link #get(Bucket)}, for the read of a map. */
         public Versioned<MapValue> get(MapBucket maps) {
             return get(maps.bucket());
-        }
-
-        private void requireSuccess() {
-            if (failure != null) {
-                throw failure;
-            }
         }
     }
 }

@@ -10,10 +10,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,8 +24,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a {@link Batch} as one or more HTTP requests, called parts, and retries the failed items
- * that are safe to retry. A part is a list of indexes into the batch's items.
+ * Sends requests of a {@link Batch} whose order is free as one or more HTTP requests, called parts,
+ * and retries the failed items that are safe to retry. A part is a list of indexes into the batch's
+ * items.
  */
 final class BatchSender {
 
@@ -44,6 +45,7 @@ final class BatchSender {
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
     private final Coterie client;
+    private final InstantSource clock;
     private final List<Item> items;
     private final Result[] results;
     private final BiConsumer<Integer, @Nullable CoterieException> listener;
@@ -55,22 +57,21 @@ final class BatchSender {
      */
     BatchSender(
             Coterie client,
+            InstantSource clock,
             List<Item> items,
             BiConsumer<Integer, @Nullable CoterieException> listener) {
         this.listener = listener;
         this.client = client;
+        this.clock = clock;
         this.items = items;
         this.results = new Result[items.size()];
     }
 
     /** With direct routing, each replica gets its own keys, and the replicas work in parallel. */
     CompletableFuture<List<Result>> send() {
-        // A key stays in one group even if the ring changes meanwhile, which preserves its order.
-        Map<String, String> replicas = new HashMap<>();
         Map<String, List<Integer>> groups = new HashMap<>();
         for (int i = 0; i < items.size(); i++) {
-            String replica =
-                    replicas.computeIfAbsent(items.get(i).target(), client::firstReplicaOf);
+            String replica = client.firstReplicaOf(items.get(i).target());
             groups.computeIfAbsent(replica, url -> new ArrayList<>()).add(i);
         }
         CompletableFuture<Void> all =
@@ -128,7 +129,11 @@ final class BatchSender {
     }
 
     private CompletableFuture<Void> send(
-            List<Integer> part, @Nullable AttemptTag tag, int attempt) {
+            List<Integer> requests, @Nullable AttemptTag tag, int attempt) {
+        List<Integer> part = failExpired(requests);
+        if (part.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         part.forEach(i -> body.writeBytes(Objects.requireNonNull(items.get(i).line())));
         Request request =
@@ -164,6 +169,23 @@ final class BatchSender {
                     return () -> retry(candidates, tag, attempt);
                 });
         return Cancellation.compose(next, Supplier::get);
+    }
+
+    /** Returns the other requests. */
+    private List<Integer> failExpired(List<Integer> requests) {
+        long nowMillis = clock.millis();
+        List<Integer> others = new ArrayList<>();
+        for (int i : requests) {
+            if (items.get(i).hasExpiredId(nowMillis)) {
+                store(
+                        i,
+                        new Result(items.get(i), List.of(), null, CoterieException.idExpired()),
+                        false);
+            } else {
+                others.add(i);
+            }
+        }
+        return others;
     }
 
     /** A proxy or a node may have a lower limit, which must fail only a request that exceeds it. */
@@ -277,7 +299,7 @@ final class BatchSender {
                 part.stream().filter(i -> isUnknown(i) && items.get(i).isRepeatable()).toList();
         return mayResend(Mode.INTERNAL, unknown)
                 .exceptionally(failure -> false)
-                .thenApply(mayResend -> selectRetries(part, mayResend));
+                .thenApply(mayResend -> part.stream().filter(i -> canRetry(i, mayResend)).toList());
     }
 
     private Result parseResult(Item item, byte[] line) throws IOException {
@@ -332,30 +354,11 @@ final class BatchSender {
                         .toList();
     }
 
-    /**
-     * A request is not retried once a later request for the same key has run, because that would
-     * reorder them.
-     */
-    private List<Integer> selectRetries(List<Integer> part, boolean mayResend) {
-        List<Integer> retries = new ArrayList<>();
-        Set<List<String>> keysWithLaterResult = new HashSet<>();
-        for (int position = part.size() - 1; position >= 0; position--) {
-            int i = part.get(position);
-            List<String> key = List.of(items.get(i).bucket().name(), items.get(i).key());
-            boolean isSafe = !isUnknown(i) || (mayResend && items.get(i).isRepeatable());
-            boolean canRetry =
-                    isSafe
-                            && results[i]
-                                    .failure()
-                                    .filter(failure ->
-                                            CoterieException.isRetriable(failure.status()))
-                                    .isPresent();
-            if (canRetry && !keysWithLaterResult.contains(key)) {
-                retries.add(0, i);
-            } else {
-                keysWithLaterResult.add(key);
-            }
-        }
-        return retries;
+    private boolean canRetry(int i, boolean mayResend) {
+        return (!isUnknown(i) || (mayResend && items.get(i).isRepeatable()))
+                && results[i]
+                        .failure()
+                        .filter(failure -> CoterieException.isRetriable(failure.status()))
+                        .isPresent();
     }
 }

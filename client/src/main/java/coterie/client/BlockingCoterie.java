@@ -53,9 +53,14 @@ public final class BlockingCoterie implements AutoCloseable {
         return client.with(options).blocking();
     }
 
-    /** See {@link Coterie#bucket}. */
+    /** See {@link Coterie#bucket(String, Codec, BinaryOperator)}. */
     public <T> BlockingBucket<T> bucket(String name, Codec<T> codec, BinaryOperator<T> merge) {
         return client.bucket(name, codec, merge).blocking();
+    }
+
+    /** See {@link Coterie#bucket(String, Codec)}. */
+    public <T> BlockingBucket<T> bucket(String name, Codec<T> codec) {
+        return client.bucket(name, codec).blocking();
     }
 
     /** See {@link Coterie#maps}. */

@@ -2,15 +2,14 @@ package coterie.client;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,14 +27,14 @@ public final class Bucket<T> {
     private final String name;
     private final String path;
     private final Codec<T> codec;
-    private final BinaryOperator<T> merge;
+    private final @Nullable BinaryOperator<T> merge;
     private final WriteExpiry expiry;
 
     Bucket(
             Coterie client,
             String name,
             Codec<T> codec,
-            BinaryOperator<T> merge,
+            @Nullable BinaryOperator<T> merge,
             WriteExpiry expiry) {
         this.client = client;
         this.expiry = expiry;
@@ -129,29 +128,36 @@ public final class Bucket<T> {
                 .markPartialIf(response.isPartial());
     }
 
-    Versioned<T> mergeSiblings(String key, Stream<byte[]> siblings, @Nullable String context) {
-        return RoundedReads.track(onRounding ->
-                new Versioned<>(
-                        key,
-                        siblings.map(bytes -> decode(key, bytes, onRounding)).reduce(merge),
-                        context));
+    Versioned<T> mergeSiblings(String key, List<byte[]> siblings, @Nullable String context) {
+        return codec.read(key, siblings, context, values -> mergeValues(key, values));
     }
 
-    private T decode(String key, byte[] bytes, Consumer<String> onRounding) {
-        return Objects.requireNonNull(
-                codec.decode(key, bytes, onRounding),
-                () -> Codec.decodeFailureMessage(key) + ": it is null");
+    private Optional<T> mergeValues(String key, List<T> values) {
+        for (T value : values) {
+            Objects.requireNonNull(value, () -> Codec.decodeFailureMessage(key) + ": it is null");
+        }
+        if (merge == null && values.size() > 1) {
+            String detail =
+                    "'"
+                            + key
+                            + "' has siblings, but the bucket '"
+                            + name
+                            + "' has no merge function";
+            throw new CoterieException(409, "conflict", detail, false, null);
+        }
+        return merge == null ? values.stream().findFirst() : values.stream().reduce(merge);
     }
 
-    private static Stream<byte[]> siblings(Response response) {
+    private List<byte[]> siblings(Response response) {
         if (response.isAbsent()) {
-            return Stream.empty();
+            return List.of();
         }
         byte[] body = response.successful().body();
         return response.status() == 300
                 ? DocumentCodec.readEntries(body).stream()
                         .flatMap(sibling -> sibling.value().stream())
-                : Stream.of(body);
+                        .toList()
+                : List.of(codec.withStoredType(body, response.header("Content-Type")));
     }
 
     /**
@@ -200,7 +206,7 @@ public final class Bucket<T> {
         return Cancellation.map(
                 client.send(request("GET", current.key())),
                 again -> {
-                    Response latest = siblings(again).findAny().isPresent() ? again : read;
+                    Response latest = siblings(again).isEmpty() ? read : again;
                     return WriteExpiry.keeping(true, WriteExpiry.reportedExpiry(latest));
                 });
     }
@@ -216,6 +222,7 @@ public final class Bucket<T> {
      */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
         RoundedReads.requireExact(previous);
+        String type = codec.contentTypeAfter(previous);
         return Cancellation.write(
                 Cancellation.map(
                         sendRepeatable(
@@ -224,13 +231,15 @@ public final class Bucket<T> {
                                         .with(
                                                 OVERWRITE_HEADER,
                                                 previous.version() == null ? "false" : null)
-                                        .withBody(codec.contentType(), codec.encode(value))),
+                                        .withBody(type, codec.encode(value))),
                         response ->
-                                new Versioned<>(
-                                        previous.key(),
-                                        Optional.of(value),
-                                        expiry.requireExpiryApplied(response)
-                                                .header(CONTEXT_HEADER))));
+                                codec.withStoredType(
+                                        new Versioned<>(
+                                                previous.key(),
+                                                Optional.of(value),
+                                                expiry.requireExpiryApplied(response)
+                                                        .header(CONTEXT_HEADER)),
+                                        type)));
     }
 
     private CompletableFuture<Response> sendRepeatable(Request write) {
@@ -361,8 +370,8 @@ public final class Bucket<T> {
     }
 
     /**
-     * Lists a page of the keys with this prefix, after the {@link KeyPage#next} of the previous
-     * page, or from the start if that is null.
+     * Lists a page of the keys with this prefix that follow a key, such as the {@link KeyPage#next}
+     * of the previous page. It lists from the start if that is null.
      */
     public CompletableFuture<KeyPage> keys(String prefix, @Nullable String after) {
         return KeyPage.read(client.forListing()::send, path, prefix, after);
@@ -376,7 +385,7 @@ public final class Bucket<T> {
     }
 
     private Versioned<T> decodeEntry(DocumentCodec.Entry entry) {
-        return mergeSiblings(entry.key(), entry.values().stream(), entry.version());
+        return mergeSiblings(entry.key(), entry.values(), entry.version());
     }
 
     /**

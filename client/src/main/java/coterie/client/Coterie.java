@@ -12,6 +12,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -429,6 +430,15 @@ public final class Coterie implements AutoCloseable {
         return new Bucket<>(this, name, codec, merge, WriteExpiry.BUCKET_DEFAULT);
     }
 
+    /**
+     * A bucket's ordinary keys, without a merge function. Reading a key that has siblings fails
+     * with the code {@code conflict}.
+     */
+    public <T> Bucket<T> bucket(String name, Codec<T> codec) {
+        Objects.requireNonNull(codec, "the codec is null");
+        return new Bucket<>(this, name, codec, null, WriteExpiry.BUCKET_DEFAULT);
+    }
+
     /** A bucket's maps of counters, sets, registers and flags. */
     public MapBucket maps(String bucket) {
         return new MapBucket(this, bucket);
@@ -470,7 +480,7 @@ public final class Coterie implements AutoCloseable {
 
     /** Begins a batch of requests for ordinary keys. */
     public Batch batch() {
-        return new Batch(this);
+        return new Batch(this, InstantSource.system());
     }
 
     /**

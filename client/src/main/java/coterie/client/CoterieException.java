@@ -47,6 +47,15 @@ public final class CoterieException extends RuntimeException {
                 null);
     }
 
+    static CoterieException idExpired() {
+        return new CoterieException(
+                0,
+                "id-expired",
+                "the increment's outcome is unknown, and its request id is too old for a resend",
+                true,
+                null);
+    }
+
     /** Converts an error response. */
     static CoterieException of(
             int status, JsonNode problem, boolean isRead, boolean earlierAttemptMayHaveApplied) {
@@ -103,6 +112,7 @@ public final class CoterieException extends RuntimeException {
     /** Whether repeating the request is of no use. A partial write is already stored. */
     boolean isRejection() {
         return code.equals("partial")
+                || code.equals("id-expired")
                 || (status >= 300 && status < 500 && status != 408 && status != 429);
     }
 
@@ -139,7 +149,7 @@ public final class CoterieException extends RuntimeException {
     /**
      * The problem code, such as {@code precondition-failed}. The client itself can report {@code
      * unreachable}, {@code closed}, {@code overloaded}, {@code unsupported}, {@code partial},
-     * {@code interrupted} or, for a lock, {@code lost}.
+     * {@code interrupted}, {@code id-expired} or, for a lock, {@code lost}.
      */
     public String code() {
         return code;

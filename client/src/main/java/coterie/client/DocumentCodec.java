@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Extracts the exact bytes of the values embedded in the API's JSON documents. */
@@ -33,9 +32,6 @@ final class DocumentCodec {
                                             .maxNestingDepth(2_000)
                                             .build())
                             .build());
-
-    private static final Pattern CHARSET =
-            Pattern.compile("(?i);\\s*charset\\s*=\\s*\"?([^;\"\\s]+)");
 
     /** Bounds the recursion on a malformed response. */
     private static final int MAX_SIBLING_DEPTH = 16;
@@ -99,7 +95,7 @@ final class DocumentCodec {
                 case "contentType" -> type = parser.getText();
                 case "base64" -> value = parser.getBinaryValue();
                 case "text" -> {
-                    Matcher charset = CHARSET.matcher(type);
+                    Matcher charset = StoredTypes.CHARSET.matcher(type);
                     value =
                             parser.getText()
                                     .getBytes(
@@ -111,7 +107,8 @@ final class DocumentCodec {
                 default -> parser.skipChildren();
             }
         }
-        return new Entry(key, value == null ? values : List.of(value), version);
+        return new Entry(
+                key, value == null ? values : List.of(StoredTypes.mark(value, type)), version);
     }
 
     /** Includes the surrounding whitespace, which is part of the stored value. */

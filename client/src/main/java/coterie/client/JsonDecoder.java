@@ -16,18 +16,35 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.MathContext;
 import java.math.RoundingMode;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes exactly one JSON document, and reports a number that its Java type has rounded.
+ * Decodes exactly one JSON document, and reports a number that its Java type has rounded. For an
+ * update, it also reports a field that the type drops or converts.
  *
  * @param isForUpdate whether untyped decimals become BigDecimals if a Double would round one of
  *     them. Plain reads keep the Doubles, because callers cast to them
+ * @param discarded the names of the fields that a write may drop or convert
  */
-record JsonDecoder<T>(ObjectMapper mapper, JavaType type, boolean isForUpdate)
+record JsonDecoder<T>(
+        ObjectMapper mapper, JavaType type, boolean isForUpdate, Set<String> discarded)
         implements Codec.Conversion<byte[], T> {
+
+    JsonDecoder<T> forUpdate() {
+        return new JsonDecoder<>(mapper, type, true, discarded);
+    }
+
+    JsonDecoder<T> discarding(String... fields) {
+        Set<String> all = new HashSet<>(discarded);
+        all.addAll(List.of(fields));
+        return new JsonDecoder<>(mapper, type, isForUpdate, all);
+    }
 
     /** Reads untyped decimals as BigDecimals. Returns null if a number still does not fit. */
     @SuppressWarnings("TypeParameterUnusedInFormals") // the reader has the type
@@ -45,10 +62,10 @@ record JsonDecoder<T>(ObjectMapper mapper, JavaType type, boolean isForUpdate)
 
     @Override
     public T apply(byte[] bytes) throws IOException {
-        return decode(bytes, rounding -> {});
+        return decode(bytes, loss -> {});
     }
 
-    T decode(byte[] bytes, Consumer<String> onRounding) throws IOException {
+    T decode(byte[] bytes, Consumer<String> onLoss) throws IOException {
         try (RoundingDetector parser = new RoundingDetector(mapper.createParser(bytes))) {
             if (parser.delegate() instanceof UTF8StreamJsonParser) {
                 // Jackson accepts overlong sequences.
@@ -64,13 +81,41 @@ record JsonDecoder<T>(ObjectMapper mapper, JavaType type, boolean isForUpdate)
                     : isForUpdate && rounding != null) {
                 T exact = readExactly(mapper.readerFor(type), bytes);
                 if (exact != null) {
-                    return exact;
+                    value = exact;
+                    rounding = null;
                 }
             }
             if (rounding != null) {
-                onRounding.accept(rounding);
+                onLoss.accept(
+                        rounding + "; read the number as a BigDecimal, or the value as a JsonNode");
+            } else if (isForUpdate && value != null) {
+                checkShape(bytes, value, onLoss);
             }
             return value;
+        }
+    }
+
+    private void checkShape(byte[] stored, T value, Consumer<String> onLoss) throws IOException {
+        byte[] written;
+        try {
+            written = mapper.writeValueAsBytes(value);
+        } catch (IOException e) {
+            // A transaction may only read this value.
+            onLoss.accept(e.toString());
+            return;
+        }
+        if (Arrays.equals(stored, written)) {
+            return;
+        }
+        String lost =
+                new JsonShape(mapper, stored, discarded)
+                        .firstMissingIn(new JsonShape(mapper, written, discarded));
+        if (lost != null) {
+            onLoss.accept(
+                    type.getRawClass().getSimpleName()
+                            + " would drop or convert "
+                            + lost
+                            + "; use a type that keeps it, or name its field in Codec.discarding");
         }
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One page of a key listing, in byte order. A page that is not the last can be short or empty.
  *
- * @param next the value to pass as {@code after} for the next page, or null on the last page
+ * @param next the key to pass as {@code after} for the next page, or null on the last page
  */
 public record KeyPage(List<String> keys, @Nullable String next) {
 
@@ -96,7 +96,7 @@ public record KeyPage(List<String> keys, @Nullable String next) {
         String query =
                 "?prefix="
                         + Request.escape(KeyText.escape(prefix))
-                        + (after == null ? "" : "&after=" + Request.escape(after));
+                        + (after == null ? "" : "&after=" + Request.escape(KeyText.escape(after)));
         return Cancellation.map(
                 send.apply(Request.of("GET", path + query)),
                 response -> {
@@ -106,7 +106,8 @@ public record KeyPage(List<String> keys, @Nullable String next) {
                     page.path("missingRegions")
                             .forEach(region -> keys.missingRegions.add(region.asText()));
                     page.path("keys").forEach(key -> keys.add(KeyText.unescape(key.asText())));
-                    return new KeyPage(keys, page.path("next").textValue());
+                    String next = page.path("next").textValue();
+                    return new KeyPage(keys, next == null ? null : KeyText.unescape(next));
                 });
     }
 }

@@ -29,10 +29,7 @@ public final class MapBucket {
     private final Bucket<MapValue> bucket;
 
     MapBucket(Coterie client, String name) {
-
-        // The merge function is never used: a map's only possible siblings are plain values, which
-        // fail to decode.
-        this(client, client.bucket(name, CODEC, (first, second) -> first));
+        this(client, client.bucket(name, CODEC));
     }
 
     private MapBucket(Coterie client, Bucket<MapValue> bucket) {
@@ -78,14 +75,18 @@ public final class MapBucket {
 
     /**
      * Applies changes atomically. After an unknown outcome, the update is retried only with {@link
-     * MapChanges#once()}.
+     * MapChanges#once()}. An update without changes succeeds, and only sets the expiry of this
+     * view.
      *
      * <pre>{@code
      * pages.update("home", u -> u.increment("visits", 1).add("tags", "new"));
      * }</pre>
      */
     public CompletableFuture<Void> update(String key, Consumer<MapChanges> changes) {
-        MapChanges update = MapChanges.of(changes, client::requestId);
+        MapChanges update = MapChanges.of(changes, client::requestId).carrying(bucket.expiry());
+        if (update.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
         if (!update.needsContext()) {
             return Cancellation.write(send(client, key, update));
         }

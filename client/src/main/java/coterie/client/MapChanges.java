@@ -6,10 +6,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class MapChanges {
 
     private static final List<String> REMOVALS = List.of("remove", "disable", "clear");
+
+    /** What a node accepts as a request id. */
+    private static final Pattern VALID_ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
 
     private final ObjectNode json = DocumentCodec.JSON.createObjectNode();
     private final Supplier<String> requestIds;
@@ -45,7 +53,9 @@ public final class MapChanges {
 
     /** Adds elements to a set. This wins over a concurrent removal. */
     public MapChanges add(String field, String... elements) {
-        return append(json.withObject("/add"), requireEncodable(field), elements);
+        return elements.length == 0
+                ? this
+                : append(json.withObject("/add"), requireEncodable(field), elements);
     }
 
     /** Like {@link #add(String, String...)}, for elements such as those of a read. */
@@ -55,7 +65,9 @@ public final class MapChanges {
 
     /** Removes elements from a set, if they are present. */
     public MapChanges remove(String field, String... elements) {
-        return append(json.withObject("/remove"), requireEncodable(field), elements);
+        return elements.length == 0
+                ? this
+                : append(json.withObject("/remove"), requireEncodable(field), elements);
     }
 
     /** Like {@link #remove(String, String...)}, for elements such as those of a read. */
@@ -113,10 +125,30 @@ public final class MapChanges {
 
     /**
      * Like {@link #once()}, with a unique id under which you may repeat the update for 10 minutes.
+     * The id is any text that is not empty.
      */
     public MapChanges once(String id) {
-        requestId = id;
+        if (requireEncodable(id).isEmpty()) {
+            throw new IllegalArgumentException("the id of once is empty");
+        }
+        requestId = VALID_ID.matcher(id).matches() ? id : sha256(id);
         return this;
+    }
+
+    private static String sha256(String text) {
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
+    }
+
+    /** A node rejects an empty update, so an expiry alone is sent with a removal of nothing. */
+    MapChanges carrying(WriteExpiry expiry) {
+        return isEmpty() && !expiry.equals(WriteExpiry.BUCKET_DEFAULT)
+                ? disable(UUID.randomUUID().toString())
+                : this;
     }
 
     /** Without a context, a late attempt of a resent removal would remove newer additions. */

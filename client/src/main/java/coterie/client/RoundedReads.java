@@ -2,43 +2,36 @@ package coterie.client;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
- * Remembers the reads in which a number was rounded, for as long as the application holds them, so
- * that they are not written back. Another component in {@link Versioned} would break callers.
+ * Remembers what a read has lost in decoding, such as the digits of a number or a field, for as
+ * long as the application holds it, so that it is not written back. Another component in {@link
+ * Versioned} would break callers.
  */
 final class RoundedReads {
 
-    private static final WeakIdentityMap<String> ROUNDINGS = new WeakIdentityMap<>();
+    private static final WeakIdentityMap<Supplier<Optional<String>>> LOSSES =
+            new WeakIdentityMap<>();
 
     private RoundedReads() {}
 
-    /** Runs a decoder that reports its roundings to the given listener. */
-    static <T> Versioned<T> track(Function<Consumer<String>, Versioned<T>> decode) {
-        List<String> roundings = new ArrayList<>();
-        Versioned<T> read = decode.apply(roundings::add);
-        roundings.forEach(rounding -> add(read, rounding));
-        return read;
+    static void add(Versioned<?> read, String loss) {
+        defer(read, () -> Optional.of(loss));
     }
 
-    static void add(Versioned<?> read, String rounding) {
-        ROUNDINGS.put(read, rounding);
+    /** The search runs only if the read is written back, and must not refer to the read. */
+    static void defer(Versioned<?> read, Supplier<Optional<String>> search) {
+        LOSSES.put(read, search);
     }
 
     static void requireExact(Versioned<?> read) {
-        String rounding = ROUNDINGS.get(read);
-        if (rounding != null) {
-            String message =
-                    "cannot write back the value of '"
-                            + read.key()
-                            + "': "
-                            + rounding
-                            + "; read the number as a BigDecimal, or the value as a JsonNode";
-            throw new UncheckedIOException(message, new IOException(rounding));
+        String loss = Optional.ofNullable(LOSSES.get(read)).flatMap(Supplier::get).orElse(null);
+        if (loss != null) {
+            throw new UncheckedIOException(
+                    "cannot write back the value of '" + read.key() + "': " + loss,
+                    new IOException(loss));
         }
     }
 }

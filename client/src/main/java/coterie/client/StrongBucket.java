@@ -92,14 +92,23 @@ public final class StrongBucket<T> {
     }
 
     Versioned<T> decode(String key, Response response) {
-        byte[] bytes = response.isAbsent() ? null : response.successful().body();
+        byte[] bytes =
+                response.isAbsent()
+                        ? null
+                        : codec.withStoredType(
+                                response.successful().body(), response.header("Content-Type"));
         return codec.read(key, bytes, versionOf(response));
     }
 
     static Versioned<byte[]> stored(String key, Response read) {
         return read.isAbsent()
                 ? new Versioned<>(key, Optional.empty(), null)
-                : new Versioned<>(key, Optional.of(read.successful().body()), versionOf(read));
+                : new Versioned<>(
+                        key,
+                        Optional.of(
+                                StoredTypes.mark(
+                                        read.successful().body(), read.header("Content-Type"))),
+                        versionOf(read));
     }
 
     /**
@@ -164,7 +173,11 @@ public final class StrongBucket<T> {
      */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
         RoundedReads.requireExact(previous);
-        return write(conditionalRequest("PUT", previous), previous.key(), value);
+        // The request's own header takes precedence over the codec's.
+        Request request =
+                conditionalRequest("PUT", previous)
+                        .with("Content-Type", codec.contentTypeAfter(previous));
+        return write(request, previous.key(), value);
     }
 
     /** Deletes a key unconditionally. */
@@ -251,8 +264,8 @@ public final class StrongBucket<T> {
     }
 
     /**
-     * Lists a page of the keys with this prefix, after the {@link KeyPage#next} of the previous
-     * page, or from the start if that is null.
+     * Lists a page of the keys with this prefix that follow a key, such as the {@link KeyPage#next}
+     * of the previous page. It lists from the start if that is null.
      */
     public CompletableFuture<KeyPage> keys(String prefix, @Nullable String after) {
         return KeyPage.read(client::send, path, prefix, after);
@@ -349,12 +362,14 @@ public final class StrongBucket<T> {
                 Cancellation.map(
                         client.send(completeRequest.with(Request.ID_HEADER, client.requestId())),
                         response ->
-                                versioned(
-                                        key,
-                                        value,
-                                        value == null
-                                                ? response.successful()
-                                                : expiry.requireExpiryApplied(response))));
+                                codec.withStoredType(
+                                        versioned(
+                                                key,
+                                                value,
+                                                value == null
+                                                        ? response.successful()
+                                                        : expiry.requireExpiryApplied(response)),
+                                        request.headers().get("Content-Type"))));
     }
 
     private Versioned<T> versioned(String key, @Nullable T value, Response response) {

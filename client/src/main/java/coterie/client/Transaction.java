@@ -41,7 +41,8 @@ public final class Transaction {
         if (value == null) {
             entry.put("delete", true);
         } else {
-            entry.put("contentType", bucket.codec().contentType()).put("base64", value);
+            entry.put("contentType", bucket.codec().contentTypeAfter(previous))
+                    .put("base64", value);
             bucket.expiry().addTo(entry);
         }
         return this;

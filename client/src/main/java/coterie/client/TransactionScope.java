@@ -28,7 +28,16 @@ public final class TransactionScope {
 
     private static final int MAX_KEYS = 128;
 
-    private record Read(Versioned<byte[]> stored, Optional<Instant> expiresAt) {}
+    private record Read(Versioned<byte[]> stored, Optional<Instant> expiresAt) {
+        Read withoutContent() {
+            return new Read(
+                    new Versioned<>(
+                            stored.key(),
+                            stored.value().map(bytes -> new byte[0]),
+                            stored.version()),
+                    expiresAt);
+        }
+    }
 
     /**
      * @param bucket the view through which it was written, which has the content type
@@ -329,7 +338,8 @@ public final class TransactionScope {
     }
 
     private synchronized CompletableFuture<String> commit(Map<StrongKey<?>, Read> lastReads) {
-        readSet.putAll(lastReads);
+        // The function has not seen these values, so its writes do not keep their content types.
+        lastReads.forEach((key, read) -> readSet.put(key, read.withoutContent()));
         Transaction transaction = client.transaction();
         readSet.forEach((key, read) -> {
             Write write = writeSet.get(key);

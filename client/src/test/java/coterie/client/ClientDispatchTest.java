@@ -184,8 +184,8 @@ class ClientDispatchTest {
                             exchange,
                             200,
                             bodies.size() == 1
-                                    ? OVERLOADED + UNKNOWN + OVERLOADED + WRITTEN
-                                    : WRITTEN);
+                                    ? OVERLOADED + UNKNOWN + OVERLOADED
+                                    : WRITTEN + WRITTEN);
                 });
         try (Coterie client = Coterie.builder(url).plainRotation().build()) {
             Bucket<String> bucket = client.bucket("b", Codec.TEXT, String::concat);
@@ -201,8 +201,11 @@ class ClientDispatchTest {
 
             assertThat(results)
                     .extracting(result -> result.failure().map(CoterieException::code).orElse("ok"))
-                    .containsExactly("ok", "quorum-not-met", "overloaded", "ok");
-            assertThat(bodies.get(1).lines()).singleElement().asString().contains("shed");
+                    .containsExactly("ok", "quorum-not-met", "ok", "ok");
+            assertThat(bodies).hasSize(3);
+            // These are the values 1 and 2 in Base64.
+            assertThat(bodies.get(1)).contains("shed", "MQ==").doesNotContain("unknown", "Mg==");
+            assertThat(bodies.get(2).lines()).singleElement().asString().contains("Mg==");
         }
     }
 

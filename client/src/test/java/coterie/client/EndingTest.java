@@ -218,20 +218,6 @@ class EndingTest {
     }
 
     @Test
-    void anAdditionAfterASendDropsOnlyTheRequestsThatHaveSucceeded() {
-        node.respondWith("200 {'status':204}\n{'status':409,'problem':{}}");
-        node.documents.put("/v1/batch", "{'status':204}\n{'status':204}");
-        Batch batch = client.batch().add(bucket, "a", "v").add(bucket, "b", "v");
-        batch.send().join();
-        batch.add(bucket, "c", "v");
-        for (int round = 0; round < 2; round++) {
-            assertThat(batch.sendOrFail().join())
-                    .extracting(Batch.Result::key)
-                    .containsExactly("b", "c");
-        }
-    }
-
-    @Test
     void closingAStreamEndsItsWait() throws InterruptedException {
         node.respondWith("hold");
         FutureTask<Long> count;

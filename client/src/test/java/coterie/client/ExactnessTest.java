@@ -1,16 +1,24 @@
 package coterie.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -156,6 +164,97 @@ class ExactnessTest {
         return codec.encode(written.value().orElseThrow());
     }
 
+    @JsonIgnoreProperties(ignoreUnknown = true)
+    record User(
+            int visits, Set<String> tags, @JsonInclude(JsonInclude.Include.NON_NULL) Instant seen) {
+        @JsonProperty
+        boolean isNew() {
+            return visits == 0;
+        }
+    }
+
+    @Test
+    void aFieldThatTheTypeLacksIsReadButNotErased() {
+        store("{'visits':1,'email':'ann@example.com'}");
+        for (Codec<User> codec :
+                List.of(
+                        Codec.json(User.class),
+                        Codec.<User>json(
+                                new ObjectMapper().registerModule(new JavaTimeModule()),
+                                DocumentCodec.JSON.constructType(User.class)))) {
+            Bucket<User> users = client.bucket("b", codec);
+            StrongBucket<User> strongUsers = client.strongBucket("b", codec);
+            StrongKey<User> key = strongUsers.key("k");
+            Versioned<User> seen = users.get("k").join();
+            User user = seen.value().orElseThrow();
+            String message = "'k': User would drop or convert the string at /email";
+
+            assertAllFail(
+                    message,
+                    users.update("k", Optional::orElseThrow),
+                    strongUsers.update("k", Optional::orElseThrow),
+                    client.transact(List.of(key), tx -> tx.put(key, tx.get(key).orElseThrow())));
+            assertThatThrownBy(() -> users.put(seen, user).join()).hasMessageContaining(message);
+            assertThatThrownBy(() -> client.batch().put(users, seen, user))
+                    .hasMessageContaining(message);
+        }
+        assertThat(node.count("PUT")).isZero();
+        assertThat(rewrite(Codec.json(User.class).discarding("email")))
+                .asString()
+                .doesNotContain("email");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{}",
+                "{'seen':null}",
+                "{ 'tags':['b','c','a'], 'new':true, 'visits':1.0 }",
+                "{'seen':'2040-01-02T03:04:05.000+00:00'}"
+            })
+    void anotherNotationOrADerivedFieldDoesNotBlockAnUpdate(String stored) {
+        store(stored);
+        assertThat(rewrite(Codec.json(User.class))).isNotEmpty();
+    }
+
+    @Test
+    void aWriteThatReplacesAReadKeepsItsContentType() {
+        store("é");
+        node.headers.put("Content-Type", "text/html; charset=ISO-8859-1");
+        assertThat(rewrite(Codec.TEXT)).asString(UTF_8).isEqualTo("Ã©");
+        rewrite(Codec.BYTES);
+        rewrite(new Codec<>("own/type", Codec.TEXT.encoder(), Codec.TEXT.decoder()));
+        StrongBucket<String> texts = client.strongBucket("b", Codec.TEXT);
+        texts.put(texts.put(texts.get("k").join(), "a").join(), "b").join();
+
+        String converted = "text/html; charset=utf-8";
+        String stored = "text/html; charset=ISO-8859-1";
+        assertThat(node.valuesOf("Content-Type"))
+                .containsExactly(
+                        converted,
+                        converted,
+                        stored,
+                        stored,
+                        "own/type",
+                        "own/type",
+                        converted,
+                        converted);
+    }
+
+    @Test
+    void aTransactionReadsTextInItsCharset() {
+        node.documents.put(
+                "/v1/snapshot",
+                "{'keys':[{'contentType':'text/plain; charset=UTF-16LE','text':'Zoe'}]}");
+        StrongKey<String> key = client.strongBucket("b", Codec.TEXT).key("k");
+        client.transact(
+                        List.of(key),
+                        tx -> {
+                            assertThat(tx.get(key)).contains("Zoe");
+                        })
+                .join();
+    }
+
     @Test
     void aSecondDocumentIsAnError() {
         store("{} {}");
@@ -199,8 +298,14 @@ class ExactnessTest {
     @Test
     void aListedKeyThatIsNotUtf8CanBePassedBack() {
         String listed = "%FF+%2525💀%C3";
-        node.documents.put("/v1/kv/b", "{'keys':['" + listed + "']}");
-        String key = bucket.keys("", null).join().keys().get(0);
+        node.documents.put("/v1/kv/b", "{'keys':['" + listed + "'],'next':'" + listed + "'}");
+        KeyPage page = bucket.keys("", null).join();
+        String key = page.keys().get(0);
+        assertThat(page.next()).isEqualTo(key);
+        bucket.keys("", key).join();
+        assertThat(node.received)
+                .anyMatch(
+                        request -> ("prefix=&after=" + listed).equals(request.target().getQuery()));
         strong.delete(key).join();
         assertThat(node.received)
                 .extracting(request -> request.target().toString())
@@ -212,6 +317,10 @@ class ExactnessTest {
     void aWrongArgumentIsNamed() {
         for (String key : List.of("\uD800", "\uDCC3\uDCA9")) {
             assertThatThrownBy(() -> strong.snapshot(key).join()).hasMessageContaining("surrogate");
+        }
+        for (String id : List.of("", "a\uDC80")) {
+            assertThatThrownBy(() -> client.maps("b").update("k", map -> map.once(id)))
+                    .isInstanceOf(IllegalArgumentException.class);
         }
         assertThatThrownBy(() -> bucket.get(null).join()).hasMessage("the key or prefix is null");
         assertThatThrownBy(() -> Coterie.of(node.url() + "," + node.url()))

@@ -1,17 +1,16 @@
 package coterie.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.client.Batch.Result;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
-import java.util.logging.Handler;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -138,37 +137,42 @@ class FlushTest {
     }
 
     @Test
-    void sendWarnsOnceWhenItRepeatsAnIncrementThatHasSucceeded() {
-        List<String> warnings = new CopyOnWriteArrayList<>();
-        Handler handler =
-                new Handler() {
-                    @Override
-                    public void publish(LogRecord entry) {
-                        if (entry.getMessage().contains("'warned'")) {
-                            warnings.add(entry.getLevel() + " " + entry.getMessage());
-                        }
-                    }
+    void anIncrementWithAnUnknownOutcomeFailsOnceItsIdHasExpired() {
+        AtomicLong minutes = new AtomicLong();
+        Batch timed = new Batch(client, () -> Instant.ofEpochSecond(60 * minutes.get()));
+        node.respondWith("429", "200 " + UNKNOWN.repeat(2), "200 " + UNKNOWN.repeat(3));
+        timed.update(maps, "old", map -> map.increment("n", 1)).flush().join();
+        minutes.set(60);
+        timed.update(maps, "flag", map -> map.enable("a")).flush().join();
+        minutes.set(69);
+        timed.update(maps, "young", map -> map.increment("n", 1));
+        assertThat(timed.flush().join()).hasSize(3).allMatch(Result::isPending);
 
-                    @Override
-                    public void flush() {}
+        minutes.set(70);
+        assertThat(timed.flush().join())
+                .noneMatch(Result::isPending)
+                .map(result ->
+                        result.failure().map(e -> e.code() + " " + e.mayHaveApplied()).orElse("ok"))
+                .containsExactly("id-expired true", "ok", "ok");
+        assertThat(timed.flush().join()).isEmpty();
+    }
 
-                    @Override
-                    public void close() {}
-                };
-        Logger logger = Logger.getLogger("coterie.client");
-        logger.addHandler(handler);
-        try {
-            batch.update(client.maps("warned"), "a", map -> map.enable("flag")).send().join();
-            batch.send().join();
-            node.respondWith("200 " + UNKNOWN);
-            batch.update(client.maps("warned"), "a", map -> map.increment("n", 1)).send().join();
-            batch.send().join();
-            assertThat(warnings).isEmpty();
-            batch.send().join();
-            batch.send().join();
-            assertThat(warnings).singleElement().asString().matches("WARNING send .*use flush.*");
-        } finally {
-            logger.removeHandler(handler);
+    @Test
+    void sendOrFailReportsARejectionUntilAFlushHasReturnedIt() {
+        node.respondWith("200 " + OK + REJECTED);
+        List.of("a", "b").forEach(this::increment);
+        for (int call = 0; call < 2; call++) {
+            assertThatThrownBy(batch.sendOrFail()::join).hasMessageContaining("http-400");
         }
+        assertThat(keys(batch.flush())).containsExactly("b");
+        assertThat(keys(batch.sendOrFail())).isEmpty();
+        assertThat(node.count("POST")).isOne();
+    }
+
+    @Test
+    void anEmptyUpdateSendsNothing() {
+        maps.update("a", map -> map.add("tags").remove("tags").once("any / text")).join();
+        assertThat(keys(batch.update(maps, "a", map -> {}).sendOrFail())).containsExactly("a");
+        assertThat(node.received).isEmpty();
     }
 }

@@ -107,10 +107,11 @@ class ResendTest {
     }
 
     @Test
-    void aBatchIsNotResentIfItsReadWouldSeeItsLaterWrite() {
-        dropFirstWrite();
-        client.batch().get(bucket, "k").add(bucket, "k", "v").send().join();
-        assertThat(node.count("POST")).isOne();
+    void aBatchResendsAWriteWithoutTheReadBeforeIt() {
+        node.respondWith("200 {'status':200}", "drop", "200 {'status':204}");
+        assertThat(client.batch().get(bucket, "k").add(bucket, "k", "v").sendOrFail().join())
+                .map(Batch.Result::resent)
+                .containsExactly(false, true);
     }
 
     @Test

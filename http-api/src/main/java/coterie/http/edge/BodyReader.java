@@ -102,6 +102,8 @@ public final class BodyReader {
     }
 
     /**
+     * Names the limit that an input exceeds.
+     *
      * @param kind what the limit applies to, such as {@code value}
      */
     public static Problem tooLarge(String subject, String kind, int limitBytes) {

@@ -31,6 +31,6 @@ public sealed interface ListOutcome permits ListOutcome.Listed, Failure {
 
     /** What a listed key takes of the heap, with the objects that refer to it. */
     static long heapBytes(byte[] key) {
-        return key.length + 64;
+        return key.length + 64L;
     }
 }

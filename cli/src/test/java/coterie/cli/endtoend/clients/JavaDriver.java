@@ -267,6 +267,11 @@ final class JavaDriver implements AutoCloseable {
             }
             case "queue" -> queue(Stream.concat(Stream.of(key), words.stream()).toList());
             case "flush" -> outcomes(view.blocking().flush(batch), JavaDriver::outcomeOfFlush);
+            case "send-or-fail" -> batch.sendOrFail().join();
+            case "page" -> String.join(" ", lists.keys("", key).join().keys());
+            case "unmerged" -> see(view.bucket(bucket, LIST).get(key).join());
+            case "map-nothing" -> maps.update(key, map -> map.add("tags").once()).join();
+            case "map-expires" -> maps.expiresAt(key).join().isPresent();
             case "get-listed" ->
                     commas(lists.blocking().keys("").map(name -> see(lists.get(name).join())));
             case "range" -> range(lists::range, key, words);
@@ -378,6 +383,7 @@ final class JavaDriver implements AutoCloseable {
                                         map ->
                                                 (parts.length > 2 ? map.once() : map)
                                                         .increment("n", 1));
+                        case "nothing" -> batch.update(maps, parts[1], _ -> {});
                         case "put" -> batch.put(lists, seen, List.of(parts[2]));
                         default -> throw new IllegalArgumentException(request);
                     };

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cli.command.BuildVersion;
 import coterie.client.Coterie;
 import coterie.client.Request;
+import coterie.client.Response;
 import coterie.ring.await.Await;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -67,9 +68,12 @@ final class ScenarioClient implements AutoCloseable {
         List<String> words = List.of(sides[0].split(" ", -1));
         String result =
                 switch (words.getFirst()) {
-                    case "store" -> store(sides[0].split(" ", 4));
+                    case "store", "strong-store" -> store(sides[0].split(" ", 4));
                     case "post" -> post(words.get(1), words.get(2));
                     case "stored" -> stored(words.get(1), words.get(2));
+                    case "stored-type", "strong-stored-type" ->
+                            send(Request.of("GET", path(words.getFirst(), words.get(1))))
+                                    .header("Content-Type");
                     case "mock" -> mock(words.subList(1, words.size()));
                     case "sent" -> mocks.sent();
                     case "used" -> mocks.used();
@@ -154,7 +158,7 @@ final class ScenarioClient implements AutoCloseable {
         byte[] body =
                 URLDecoder.decode(new String(words[3].getBytes(UTF_8), ISO_8859_1), ISO_8859_1)
                         .getBytes(ISO_8859_1);
-        send(Request.of("PUT", path(words[1])).withBody(words[2], body));
+        send(Request.of("PUT", path(words[0], words[1])).withBody(words[2], body));
         return "ok";
     }
 
@@ -164,18 +168,19 @@ final class ScenarioClient implements AutoCloseable {
     }
 
     private String stored(String key, String text) {
-        String value = send(Request.of("GET", path(key)));
+        String value = new String(send(Request.of("GET", path("stored", key))).body(), UTF_8);
         return value.contains(text) ? "ok" : value;
     }
 
-    private String path(String key) {
-        return "/v1/kv/" + variables.get("BUCKET") + "/" + key;
+    private String path(String step, String key) {
+        String space = step.startsWith("strong-") ? "/v1/strong/" : "/v1/kv/";
+        return space + variables.get("BUCKET") + "/" + key;
     }
 
-    private String send(Request request) {
+    private Response send(Request request) {
         try (Coterie client =
                 Coterie.builder(variables.get("NODE2")).timeout(Duration.ofSeconds(60)).build()) {
-            return new String(client.send(request).join().successful().body(), UTF_8);
+            return client.send(request).join().successful();
         }
     }
 
