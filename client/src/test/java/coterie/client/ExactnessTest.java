@@ -245,10 +245,11 @@ class ExactnessTest {
     void aTransactionReadsTextInItsCharset() {
         node.documents.put(
                 "/v1/snapshot",
-                "{'keys':[{'contentType':'text/plain; charset=UTF-16LE','text':'Zoe'}]}");
+                "{'keys':[{'contentType':'text/plain; charset=UTF-16LE','text':'Zoe'},{}]}");
         StrongKey<String> key = client.strongBucket("b", Codec.TEXT).key("k");
+        // A single key would be read without a snapshot.
         client.transact(
-                        List.of(key),
+                        List.of(key, key.bucket().key("other")),
                         tx -> {
                             assertThat(tx.get(key)).contains("Zoe");
                         })
