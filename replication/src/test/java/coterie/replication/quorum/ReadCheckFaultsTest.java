@@ -145,7 +145,8 @@ class ReadCheckFaultsTest {
         setKind(Quorum.Kind.STRICT);
         var _ = read(null);
 
-        assertThat(List.of(count().checked(), count().unknown())).containsExactly(2L, 1L);
+        // The counts have restarted with the new kind of quorum.
+        assertThat(List.of(count().checked(), count().unknown())).containsExactly(1L, 0L);
     }
 
     @Test
