@@ -1,31 +1,22 @@
 package coterie.benchmarks;
 
-import coterie.benchmarks.components.ComponentsCommand;
 import coterie.benchmarks.endtoend.EndToEndCommand;
 import coterie.benchmarks.endtoend.StoreComparisonCommand;
-import coterie.benchmarks.growth.GrowthCommand;
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.TableOptions;
 import coterie.benchmarks.load.ClientContexts;
 import coterie.benchmarks.load.ClusterOptions;
-import coterie.benchmarks.load.JvmFlags;
 import coterie.benchmarks.load.LoadBenchmark;
 import coterie.benchmarks.load.LoadPlan;
 import coterie.benchmarks.load.LoadPlanOptions;
 import coterie.benchmarks.load.LoadReport;
 import coterie.benchmarks.load.ProcessCluster;
-import coterie.benchmarks.load.RepairCommand;
 import coterie.benchmarks.load.RunResult;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantOptions;
 import coterie.benchmarks.quorums.QuorumsCommand;
-import coterie.benchmarks.quorums.RequestCostsCommand;
-import coterie.benchmarks.quorums.StalenessCommand;
-import coterie.benchmarks.repair.RepairTrafficCommand;
-import coterie.benchmarks.repair.TreeMaintenanceCommand;
-import coterie.benchmarks.report.ReportCommand;
 import coterie.benchmarks.simulation.ProtocolsCommand;
 import coterie.cli.command.Subcommand;
 import coterie.cli.command.ToolCommands;
@@ -45,18 +36,10 @@ import picocli.CommandLine.Option;
 @Command(
         name = "bench",
         subcommands = {
-            RepairTrafficCommand.class,
-            TreeMaintenanceCommand.class,
-            RepairCommand.class,
             QuorumsCommand.class,
-            RequestCostsCommand.class,
-            StalenessCommand.class,
-            ComponentsCommand.class,
             EndToEndCommand.class,
             StoreComparisonCommand.class,
-            ProtocolsCommand.class,
-            GrowthCommand.class,
-            ReportCommand.class
+            ProtocolsCommand.class
         },
         mixinStandardHelpOptions = true,
         sortOptions = false,
@@ -87,22 +70,6 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
                     "First write every key that has no value of the right length (the default);"
                             + " --no-load skips this.")
     private boolean shouldPreload;
-
-    @Option(
-            names = "--bare",
-            description =
-                    "Also measure a Vert.x server, in its own process, that returns the same bytes"
-                            + " for every read. Ratios are then relative to it.")
-    private boolean includesBareServer;
-
-    @Option(
-            names = "--bare-event-loops",
-            paramLabel = "COUNT",
-            description = "Event loops of the bare server. Default: the number of cores.")
-    private int bareEventLoops = Runtime.getRuntime().availableProcessors();
-
-    @Option(names = "--bare-only", description = "Measure only the bare server.")
-    private boolean bareOnly;
 
     @Option(
             names = "--dev",
@@ -167,7 +134,7 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
     private List<RunResult> measureDevCluster(LoadPlan plan, ProgressPrinter progress)
             throws IOException, InterruptedException {
         try (ProcessCluster cluster = new ProcessCluster(launcher)) {
-            cluster.startDev(DEV_NODES, ClusterOptions.FIRST_PORT, List.of(), List.of());
+            cluster.startDev(DEV_NODES, ClusterOptions.FIRST_PORT);
             return measure(plan, progress);
         }
     }
@@ -178,44 +145,20 @@ public final class BenchCommand extends BenchmarkCommand implements Subcommand {
         List<Variant> variants = variantOptions.variants();
         LoadBenchmark bench = new LoadBenchmark(plan, progress);
         List<LoadBenchmark.Trial> trials = new ArrayList<>();
-        if (!bareOnly) {
-            SystemUnderTest cluster = clusterOptions.cluster(plan.bucket(), plan.keys());
-            Map<Boolean, ClientContexts> contextsByKeySpace = new HashMap<>();
-            for (Variant variant : variants) {
-                boolean isStrong = variant.quorums().isStrong();
-                boolean isNewKeySpace = !contextsByKeySpace.containsKey(isStrong);
-                ClientContexts contexts =
-                        contextsByKeySpace.computeIfAbsent(isStrong, _ -> newContexts(plan));
-                trials.add(new LoadBenchmark.Trial(variant, cluster, contexts));
-                if (shouldPreload && isNewKeySpace && !bench.preload(trials.getLast())) {
-                    progress.println("some keys could not be loaded");
-                    return List.of();
-                }
+        SystemUnderTest cluster = clusterOptions.cluster(plan.bucket(), plan.keys());
+        Map<Boolean, ClientContexts> contextsByKeySpace = new HashMap<>();
+        for (Variant variant : variants) {
+            boolean isStrong = variant.quorums().isStrong();
+            boolean isNewKeySpace = !contextsByKeySpace.containsKey(isStrong);
+            ClientContexts contexts =
+                    contextsByKeySpace.computeIfAbsent(isStrong, _ -> newContexts(plan));
+            trials.add(new LoadBenchmark.Trial(variant, cluster, contexts));
+            if (shouldPreload && isNewKeySpace && !bench.preload(trials.getLast())) {
+                progress.println("some keys could not be loaded");
+                return List.of();
             }
         }
-        try (ProcessCluster bareServer =
-                includesBareServer || bareOnly ? startBareServer(plan, trials) : null) {
-            if (bareServer != null) {
-                trials.addFirst(
-                        new LoadBenchmark.Trial(
-                                variantOptions.bareServerVariant(),
-                                bareServer.allNodes(),
-                                newContexts(plan)));
-            }
-            return bench.measure(trials, requestsPerClient);
-        }
-    }
-
-    /** Starts the bare server with the JVM flags of a measured node, if its process is known. */
-    private ProcessCluster startBareServer(LoadPlan plan, List<LoadBenchmark.Trial> trials)
-            throws IOException {
-        List<Long> nodePids =
-                trials.isEmpty() ? List.of() : trials.getFirst().servers().cpuTime().pids();
-        return new ProcessCluster()
-                .startBareServer(
-                        plan.valueBytes(),
-                        bareEventLoops,
-                        JvmFlags.ofFirstReadableProcess(nodePids));
+        return bench.measure(trials, requestsPerClient);
     }
 
     private static ClientContexts newContexts(LoadPlan plan) {

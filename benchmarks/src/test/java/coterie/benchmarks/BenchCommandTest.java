@@ -130,7 +130,7 @@ class BenchCommandTest {
     void realNodesServeEveryRequest() throws Exception {
         int port = TestPorts.next(3).getFirst();
         try (ProcessCluster nodes = new ProcessCluster(ClassPathLauncher.command())) {
-            nodes.startDev(3, port, List.of(), List.of());
+            nodes.startDev(3, port);
             urls = "http://127.0.0.1:" + port;
 
             JsonNode run = bench("--mix=A").at("/runs/0");
@@ -206,15 +206,6 @@ class BenchCommandTest {
     }
 
     @Test
-    void aBareServerIsMeasuredFirst() throws IOException {
-        JsonNode document = bench("--bare", "--mix", "C");
-        assertThat(document.at("/variants").findValuesAsText("variant"))
-                .containsExactly("bare", "mix C");
-        assertThat(document.at("/runs/0/read/operations").longValue()).isPositive();
-        assertThat(document.at("/runs/0/serverMicrosPerOperation").isNumber()).isTrue();
-    }
-
-    @Test
     void invalidOptionsAreUsageErrors() {
         assertThat(run("--keys", "0")).isEqualTo(2);
         assertThat(run("--compare", "colour=red")).isEqualTo(2);
@@ -240,7 +231,6 @@ class BenchCommandTest {
                 .contains("![Throughput over HTTP](reads-throughput.svg)");
         assertThat(Files.readAllLines(directory.resolve("reads.csv"))).hasSize(5);
         assertThat(directory.resolve("reads-throughput.svg")).isNotEmptyFile();
-        assertThat(directory.resolve("reads-cost.svg")).isNotEmptyFile();
     }
 
     private JsonNode bench(String... options) throws IOException {

@@ -31,9 +31,6 @@ class LinksTest {
     /** Where the Debian package puts the manual's directory. */
     private static final String INSTALLED = "/usr/share/coterie/";
 
-    /** Created by {@code bench report}, and not committed. */
-    private static final String REPORT_OUTPUT = "docs/benchmarks";
-
     private static final Pattern TEST_NAME = Pattern.compile("`([A-Z]\\w*Test)`");
 
     /** The directories outside the modules' sources whose files are shipped. */
@@ -76,8 +73,7 @@ class LinksTest {
                             Files.readString(file, StandardCharsets.ISO_8859_1)
                                     .replace(INSTALLED, ""));
             while (mention.find()) {
-                if (!mention.group().equals(REPORT_OUTPUT)
-                        && !targetExists(Repository.ROOT.resolve("README.md"), mention.group())) {
+                if (!targetExists(Repository.ROOT.resolve("README.md"), mention.group())) {
                     broken.add(Repository.ROOT.relativize(file) + ": " + mention.group());
                 }
             }

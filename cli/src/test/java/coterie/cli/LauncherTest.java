@@ -78,7 +78,7 @@ class LauncherTest {
      * bytes.
      */
     @ParameterizedTest
-    @ValueSource(strings = {"serve", "bench", "bench prices", "bench outside", "simulate", "get"})
+    @ValueSource(strings = {"serve", "bench", "bench quorums", "bench outside", "simulate", "get"})
     void noCommandRunsWithCompactObjectHeaders(String command) throws Exception {
         CliResult result =
                 shell(

@@ -2,8 +2,7 @@ package coterie.benchmarks.charts;
 
 /**
  * A measured value with its error range, usually the median and range of several runs. A missing
- * value is NaN and leaves a gap in a chart. So does a value that is not positive on a logarithmic
- * axis.
+ * value is NaN and leaves a gap in a chart.
  *
  * @param low the lower end of the range; NaN, or the value itself, if there is no range
  * @param high the upper end of the range; NaN, or the value itself, if there is no range

@@ -11,9 +11,6 @@ import java.util.stream.Collectors;
  */
 final class SvgBuilder {
 
-    /** The size of the palette, whose CSS classes are {@code c0} to {@code c7}. */
-    static final int COLOUR_COUNT = 8;
-
     /*
      * The palette is based on Okabe and Ito's, which is safe for colour-blind readers. Some colours
      * are lighter in dark mode. A chart has its own background, because the theme of the
@@ -155,19 +152,6 @@ final class SvgBuilder {
                         "<text class=\"%s\" text-anchor=\"%s\" x=\"%.1f\" y=\"%.1f\">%s</text>",
                         cssClass,
                         anchor.name().toLowerCase(Locale.ROOT),
-                        x,
-                        y,
-                        escaped(text)));
-    }
-
-    /** Draws text that runs from bottom to top, centred on the position. */
-    void verticalText(String cssClass, double x, double y, String text) {
-        add(
-                String.format(
-                        Locale.ROOT,
-                        "<text class=\"%s\" text-anchor=\"middle\" transform=\"translate(%.1f,%.1f)"
-                                + " rotate(-90)\">%s</text>",
-                        cssClass,
                         x,
                         y,
                         escaped(text)));

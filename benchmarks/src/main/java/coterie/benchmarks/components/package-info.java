@@ -3,8 +3,7 @@
  * coterie.benchmarks.components.ShardWriteBenchmark}, {@link
  * coterie.benchmarks.components.ShardReadBenchmark}, {@link
  * coterie.benchmarks.components.FrameRoundTripBenchmark} and {@link
- * coterie.benchmarks.components.HttpRoundTripBenchmark}. {@link
- * coterie.benchmarks.components.ComponentsCommand} prints one table of all components.
+ * coterie.benchmarks.components.HttpRoundTripBenchmark}.
  *
  * <p>This package must not depend on how the components are combined. {@code
  * coterie.benchmarks.quorums} measures whole requests.

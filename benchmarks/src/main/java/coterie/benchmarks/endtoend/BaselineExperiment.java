@@ -67,7 +67,7 @@ final class BaselineExperiment {
     private List<Testbed.Case> cases(ProcessCluster cluster, String suffix)
             throws IOException, InterruptedException {
         cluster.setBucketProperties(LAST_WRITE_WINS_BUCKET, "{\"conflict\":\"last-write-wins\"}");
-        int keys = testbed.size().keyCountFor(Testbed.VALUE_BYTES);
+        int keys = testbed.size().keys();
         SystemUnderTest nodes = cluster.allNodes();
         Testbed.Case mixed =
                 testbed.newCase(

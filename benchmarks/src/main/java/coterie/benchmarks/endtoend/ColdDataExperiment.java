@@ -55,6 +55,13 @@ final class ColdDataExperiment {
     /** A slower refill's rate is taken from this much of it. */
     private static final int MAX_REFILL_SECONDS = 90;
 
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(30);
+
+    private interface Condition {
+        boolean holds() throws IOException, InterruptedException;
+    }
+
     private record Setup(String name, List<String> launcher, Duration readDelay) {}
 
     private interface Measurement {
@@ -81,7 +88,7 @@ final class ColdDataExperiment {
     ColdDataExperiment(Testbed testbed, List<String> baseline, Cassandra cassandra) {
         this.cassandra = cassandra;
         this.testbed = testbed;
-        this.keys = 2 * testbed.size().maxKeys();
+        this.keys = 2 * testbed.size().keys();
         setups.add(new Setup("instant reads", testbed.launcher(), Duration.ZERO));
         setups.add(new Setup("reads of 1 ms", testbed.launcher(), READ_DELAY));
         if (!baseline.isEmpty()) {
@@ -113,8 +120,7 @@ final class ColdDataExperiment {
         }
         StringWriter text = new StringWriter();
         table.printMarkdown(cells.entrySet(), new PrintWriter(text, true));
-        return new ExperimentResult(
-                "cold", title, notes, rows, Optional.empty(), Optional.of(text.toString()));
+        return new ExperimentResult("cold", title, notes, rows, Optional.of(text.toString()));
     }
 
     private void measure(Setup setup, Measurement measurement)
@@ -251,13 +257,13 @@ final class ColdDataExperiment {
                 throws IOException, InterruptedException {
             String file = cluster.directory().resolve("backup").toString();
             begin();
-            var _ = MeasuredCommand.run(command("backup", file));
+            ExternalCommand.run(command("backup", file));
             recordTime("Backup");
 
             duringBackup(_ -> measureRequests(load(node, "Reads during a backup", Mix.C, keys), 2));
 
             begin();
-            var _ = MeasuredCommand.run(command("scrub"));
+            ExternalCommand.run(command("scrub"));
             recordTime("Scrub");
         }
 
@@ -316,7 +322,7 @@ final class ColdDataExperiment {
             Endpoint other = cluster.joinWith(setup.launcher());
             try (AdminProbe probe =
                     new AdminProbe(List.of(cluster.allNodes().endpoints().getFirst(), other))) {
-                RecoveryExperiment.await(() -> probe.hasJoined("n2"));
+                await(() -> probe.hasJoined("n2"));
                 long storedKeys = probe.keyCount(0);
                 record("Join", format("%,.0f keys/s", storedKeys / seconds()));
 
@@ -324,10 +330,21 @@ final class ColdDataExperiment {
                 TempDirectory.delete(cluster.directory(1));
                 begin();
                 cluster.restart(1);
-                RecoveryExperiment.await(
-                        () -> probe.keyCount(1) >= storedKeys || seconds() > MAX_REFILL_SECONDS);
+                await(() -> probe.keyCount(1) >= storedKeys || seconds() > MAX_REFILL_SECONDS);
                 record("Refill", format("%,.0f keys/s", probe.keyCount(1) / seconds()));
             }
+        }
+
+        private void await(Condition isDone) throws IOException, InterruptedException {
+            do {
+                if (seconds() > JOIN_TIMEOUT.toSeconds()) {
+                    throw new IOException(
+                            "the node did not join within "
+                                    + JOIN_TIMEOUT.toMinutes()
+                                    + " minutes");
+                }
+                Thread.sleep(POLL_INTERVAL);
+            } while (!isDone.holds());
         }
 
         private void begin() {

@@ -4,23 +4,20 @@ import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
 import static coterie.benchmarks.harness.Formats.percent;
 
-import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.load.ClientOperation.Kind;
 import coterie.benchmarks.load.OperationStats;
 import coterie.benchmarks.load.VariantSummary;
 import java.io.PrintWriter;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
 import org.HdrHistogram.Histogram;
 
-/** Renders {@link ExperimentResult}s as Markdown tables, CSV and charts. */
+/** Renders {@link ExperimentResult}s as Markdown tables and CSV. */
 final class ExperimentReport {
     private static final double[] PERCENTILES = {50, 99, 99.9};
 
@@ -87,15 +84,6 @@ final class ExperimentReport {
                 .map(percent -> row.percentileMillis(histogramOf, percent).value())
                 .mapToObj(millis -> formatOrElse(millis < 100 ? "%.2f" : "%,.0f", millis, "–"))
                 .collect(Collectors.joining(", "));
-    }
-
-    /** The charts, by the names of their sections. */
-    Map<String, Chart> charts() {
-        Map<String, Chart> charts = new LinkedHashMap<>();
-        for (ExperimentResult section : sections) {
-            section.chart().ifPresent(chart -> charts.put(section.name(), chart));
-        }
-        return charts;
     }
 
     /** Prints a line for each row, with the failures of all its runs. */

@@ -1,6 +1,5 @@
 package coterie.benchmarks.endtoend;
 
-import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.load.VariantSummary;
 import java.util.List;
 import java.util.Optional;
@@ -8,11 +7,10 @@ import java.util.Optional;
 /**
  * The results of one experiment, as a section of the report.
  *
- * @param name identifies its CSV lines and its chart's file
+ * @param name identifies its CSV lines
  * @param title its heading
  * @param notes the lines below the heading
  * @param rows the table's rows
- * @param chart its chart, if any
  * @param table Markdown that replaces the standard table of the rows, if any
  */
 record ExperimentResult(
@@ -20,19 +18,8 @@ record ExperimentResult(
         String title,
         List<String> notes,
         List<VariantSummary> rows,
-        Optional<Chart> chart,
         Optional<String> table) {
     /** A section with the standard table. */
-    ExperimentResult(
-            String name,
-            String title,
-            List<String> notes,
-            List<VariantSummary> rows,
-            Optional<Chart> chart) {
-        this(name, title, notes, rows, chart, Optional.empty());
-    }
-
-    /** A section without a chart. */
     ExperimentResult(String name, String title, List<String> notes, List<VariantSummary> rows) {
         this(name, title, notes, rows, Optional.empty());
     }

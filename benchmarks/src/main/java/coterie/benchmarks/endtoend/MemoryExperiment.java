@@ -43,7 +43,7 @@ final class MemoryExperiment {
                     testbed.newCase(
                                     cluster.allNodes(),
                                     BUCKET,
-                                    testbed.size().keyCountFor(Testbed.VALUE_BYTES),
+                                    testbed.size().keys(),
                                     Testbed.VALUE_BYTES,
                                     testbed.uniformClosedLoop(name, Mix.A, 2, 2))
                             .preload();

@@ -99,10 +99,6 @@ final class MemoryLimit implements AutoCloseable {
         var _ = adjuster.scheduleWithFixedDelay(adjust, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    void removeLimit() throws IOException {
-        Files.writeString(limitFile(), isCgroupV2 ? "max" : "-1");
-    }
-
     /** Returns the anonymous, shared and locked memory of the group's processes. */
     long unreclaimableBytes() throws IOException {
         return total("active_anon") + total("inactive_anon") + total("unevictable");

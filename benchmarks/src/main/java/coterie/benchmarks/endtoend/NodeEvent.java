@@ -7,23 +7,10 @@ enum NodeEvent {
     CALM,
     SLOW_DISK,
     HUNG_DISK,
-    STUTTER,
     FROZEN,
-    BACKUP,
     RESTART,
     CRASH,
-    FAILING_DISK,
-    JOIN,
-    LEAVE;
-
-    boolean appliesToEtcd() {
-        return this != BACKUP && this != JOIN && this != LEAVE;
-    }
-
-    /** Whether the event leaves nothing behind that would change a second one. */
-    boolean isRepeatable() {
-        return this != BACKUP && this != JOIN && this != LEAVE;
-    }
+    FAILING_DISK;
 
     /** The name on the command line and in reports. */
     @Override

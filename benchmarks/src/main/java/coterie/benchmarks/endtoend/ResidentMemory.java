@@ -10,21 +10,17 @@ import java.util.List;
  *
  * @param sharedMiB shared memory, in which ZGC keeps the heap
  * @param fileMiB mapped files, which the kernel can evict
- * @param peakMiB the largest total so far
  */
-record ResidentMemory(long sharedMiB, long anonymousMiB, long fileMiB, long peakMiB) {
+record ResidentMemory(long sharedMiB, long anonymousMiB, long fileMiB) {
 
     /** Returns zeros if the process has exited, or the system has no {@code /proc}. */
     static ResidentMemory of(long pid) {
         try {
             List<String> status = Files.readAllLines(Path.of("/proc/" + pid + "/status"));
             return new ResidentMemory(
-                    mib(status, "RssShmem:"),
-                    mib(status, "RssAnon:"),
-                    mib(status, "RssFile:"),
-                    mib(status, "VmHWM:"));
+                    mib(status, "RssShmem:"), mib(status, "RssAnon:"), mib(status, "RssFile:"));
         } catch (IOException _) {
-            return new ResidentMemory(0, 0, 0, 0);
+            return new ResidentMemory(0, 0, 0);
         }
     }
 

@@ -26,14 +26,13 @@ record SickDisk(Path directory) {
         SickDisk disk = new SickDisk(directory);
         try (InputStream text = SickDisk.class.getResourceAsStream(PROGRAM + ".c")) {
             Files.copy(Objects.requireNonNull(text), source);
-            var _ =
-                    MeasuredCommand.run(
-                            List.of(
-                                    "gcc",
-                                    "-pthread",
-                                    source.toString(),
-                                    "-o" + directory.resolve(PROGRAM)));
-            var _ = MeasuredCommand.run(disk.wrap(List.of("true")));
+            ExternalCommand.run(
+                    List.of(
+                            "gcc",
+                            "-pthread",
+                            source.toString(),
+                            "-o" + directory.resolve(PROGRAM)));
+            ExternalCommand.run(disk.wrap(List.of("true")));
         } catch (IOException e) {
             throw new IOException(
                     "disk faults need gcc and Linux 5.19 or later: " + e.getMessage(), e);

@@ -10,7 +10,6 @@ import coterie.benchmarks.load.Balancer;
 import coterie.benchmarks.load.PayloadGenerator;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.SystemUnderTest;
-import coterie.benchmarks.peers.Etcd;
 import coterie.client.Coterie;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,7 +19,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/** Counts the requests that fail or are slow while one node of Coterie or etcd is sick. */
+/** Counts the requests that fail or are slow while one node is sick. */
 final class SickNodeExperiment {
     private static final int NODES = 4;
 
@@ -52,44 +51,21 @@ final class SickNodeExperiment {
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        List<Sample> samples = new ArrayList<>();
         // An empty cluster's directory is deleted even if this JVM is interrupted.
         try (ProcessCluster scratch = new ProcessCluster()) {
             SickDisk disk = SickDisk.build(scratch.directory());
-            // The Java client shares the cluster and the events of the balancer.
-            for (SickSystem system :
-                    systems.stream()
-                            .map(each -> each.isEtcd() ? each : SickSystem.COTERIE)
-                            .distinct()
-                            .toList()) {
-                try (ProcessCluster nodes = new ProcessCluster(disk.wrap(testbed.launcher()))) {
-                    SystemUnderTest servers =
-                            system.isEtcd()
-                                    ? new Etcd(disk.wrap(List.of())).start(nodes)
-                                    : startCoterie(nodes);
-                    try (AdminProbe probe = new AdminProbe(servers.endpoints())) {
-                        samples.addAll(
-                                measureEvents(
-                                        new SickCluster(
-                                                system,
-                                                nodes,
-                                                servers,
-                                                probe,
-                                                disk,
-                                                testbed.launcher())));
-                    }
+            try (ProcessCluster nodes = new ProcessCluster(disk.wrap(testbed.launcher()))) {
+                SystemUnderTest servers = startCoterie(nodes);
+                try (AdminProbe probe = new AdminProbe(servers.endpoints())) {
+                    List<Sample> samples =
+                            measureEvents(new SickCluster(nodes, servers, probe, disk));
+                    return new SickNodeReport(samples)
+                            .result(
+                                    "One sick node: %s requests/s, faults of %s s"
+                                            .formatted(rate, length.toSeconds()));
                 }
             }
         }
-        List<String> notes =
-                systems.stream().anyMatch(SickSystem::isEtcd)
-                        ? List.of("etcd " + new Etcd().describeSetup())
-                        : List.of();
-        return new SickNodeReport(samples)
-                .result(
-                        "One sick node: %s requests/s, faults of %s s"
-                                .formatted(rate, length.toSeconds()),
-                        notes);
     }
 
     private static SystemUnderTest startCoterie(ProcessCluster nodes)
@@ -101,29 +77,18 @@ final class SickNodeExperiment {
 
     private List<Sample> measureEvents(SickCluster cluster)
             throws IOException, InterruptedException {
-        boolean isEtcd = cluster.system().isEtcd();
-        testbed.progress().println("warming up: " + cluster.system().title);
+        testbed.progress().println("warming up");
         // At a low rate, the JIT compilers need longer than in the other experiments.
         Duration warmup = testbed.size().jitWarmup().multipliedBy(3).dividedBy(2);
-        var _ = measureEvent(cluster, NodeEvent.CALM, isEtcd ? Duration.ZERO : warmup);
+        var _ = measureEvent(cluster, NodeEvent.CALM, warmup);
         Rounds rounds = testbed.rounds();
         rounds.awaitCompilation(
-                cluster.system().title,
+                "one sick node",
                 () -> measureEvent(cluster, NodeEvent.CALM, testbed.size().runDuration()));
         List<Sample> samples = new ArrayList<>();
         for (NodeEvent event : events) {
-            if (isEtcd && !event.appliesToEtcd()) {
-                continue;
-            }
-            if (event == NodeEvent.LEAVE && !events.contains(NodeEvent.JOIN)) {
-                cluster.join();
-            }
-            String name = event + ", " + cluster.system().title;
-            Rounds.Round<List<Sample>> round = () -> measureEvent(cluster, event, length);
             List<Sample> kept =
-                    event.isRepeatable()
-                            ? rounds.measure(name, round)
-                            : rounds.measureOnce(name, round);
+                    rounds.measure(event.toString(), () -> measureEvent(cluster, event, length));
             for (Sample sample : kept) {
                 testbed.progress().println(sample.describe());
                 samples.add(sample);
@@ -134,8 +99,8 @@ final class SickNodeExperiment {
 
     private List<Sample> measureEvent(SickCluster cluster, NodeEvent event, Duration duration)
             throws IOException, InterruptedException {
-        SickSystem system = cluster.system();
-        boolean hasClient = !system.isEtcd() && systems.contains(SickSystem.JAVA_CLIENT);
+
+        boolean hasClient = systems.contains(SickSystem.JAVA_CLIENT);
         String[] urls =
                 cluster.servers().endpoints().stream()
                         .map(node -> "http://" + node)
@@ -148,7 +113,7 @@ final class SickNodeExperiment {
                 Coterie client = hasClient ? Coterie.of(urls) : null;
                 load) {
             long startNanos = System.nanoTime();
-            balancer.startHealthChecks(cluster.probe(), system.healthPath());
+            balancer.startHealthChecks(cluster.probe(), SickCluster.HEALTH_PATH);
             load.sendThrough(balancer, sick, rate);
             if (client != null) {
                 load.sendThrough(client, rate / 10);
@@ -159,10 +124,17 @@ final class SickNodeExperiment {
             seconds = (System.nanoTime() - startNanos) / 1e9;
         }
         List<Sample> samples = new ArrayList<>();
-        if (systems.contains(system)) {
+        if (systems.contains(SickSystem.COTERIE)) {
             samples.add(
-                    new Sample(event, system, HEALTHY_NODES, seconds, load.throughHealthyNodes));
-            samples.add(new Sample(event, system, ALL_NODES, seconds, load.throughAllNodes));
+                    new Sample(
+                            event,
+                            SickSystem.COTERIE,
+                            HEALTHY_NODES,
+                            seconds,
+                            load.throughHealthyNodes));
+            samples.add(
+                    new Sample(
+                            event, SickSystem.COTERIE, ALL_NODES, seconds, load.throughAllNodes));
         }
         if (hasClient) {
             samples.add(

@@ -1,10 +1,8 @@
 package coterie.benchmarks.endtoend;
 
-import coterie.benchmarks.peers.Etcd;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import picocli.CommandLine.Option;
 
 /** The command-line options of {@link SickNodeExperiment}. */
@@ -51,21 +49,11 @@ final class SickNodeOptions {
             throw new IllegalArgumentException(
                     "--rate must be from " + MIN_RATE + " to " + MAX_RATE + ", not " + rate);
         }
-        Set<SickSystem> selected = EnumSet.copyOf(systems);
-        selected.removeIf(
-                system -> system.isEtcd() && events.stream().noneMatch(NodeEvent::appliesToEtcd));
-        if (selected.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "the events " + events + " are measured only for Coterie");
-        }
-        String install = new Etcd().installCommandIfMissing();
-        if (install != null && selected.stream().anyMatch(SickSystem::isEtcd)) {
-            throw new IllegalArgumentException(
-                    "etcd is not installed: run '"
-                            + install
-                            + "', or add --systems coterie,java-client");
-        }
         return new SickNodeExperiment(
-                testbed, selected, EnumSet.copyOf(events), Duration.ofSeconds(seconds), rate);
+                testbed,
+                EnumSet.copyOf(systems),
+                EnumSet.copyOf(events),
+                Duration.ofSeconds(seconds),
+                rate);
     }
 }

@@ -2,12 +2,6 @@ package coterie.benchmarks.endtoend;
 
 import static coterie.benchmarks.harness.Formats.format;
 
-import coterie.benchmarks.charts.BarGridChart;
-import coterie.benchmarks.charts.BarGridChart.Bar;
-import coterie.benchmarks.charts.BarGridChart.Panel;
-import coterie.benchmarks.charts.BarGridChart.RowLabel;
-import coterie.benchmarks.charts.MeasuredValue;
-import coterie.benchmarks.harness.Formats;
 import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.load.OperationStats;
 import coterie.benchmarks.load.RunResult;
@@ -21,12 +15,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** The table and the chart of {@link SickNodeExperiment}. */
+/** The table of {@link SickNodeExperiment}. */
 record SickNodeReport(List<Sample> samples) {
     static final String HEALTHY_NODES = "healthy";
     static final String ALL_NODES = "all nodes";
-
-    private static final List<String> SCOPES = List.of(HEALTHY_NODES, ALL_NODES);
 
     /** The 99.9th percentile that the Dynamo paper sets as its goal. */
     private static final Duration SLOW = Duration.ofMillis(300);
@@ -65,11 +57,6 @@ record SickNodeReport(List<Sample> samples) {
                     "%,d + %,d of %,d", stats.failed(), failedOrSlow() - stats.failed(), total());
         }
 
-        private Bar bar() {
-            double percent = 100.0 * failedOrSlow() / total();
-            return new Bar(MeasuredValue.of(percent), "%", Formats.twoSignificantDigits(percent));
-        }
-
         private VariantSummary summary() {
             VariantSummary row = new VariantSummary(event + ", " + heading(), total() / seconds);
             row.add(new RunResult(row.name(), 1, seconds, stats, Double.NaN, Double.NaN));
@@ -77,11 +64,11 @@ record SickNodeReport(List<Sample> samples) {
         }
     }
 
-    ExperimentResult result(String title, List<String> notes) {
+    ExperimentResult result(String title) {
         String legend =
                 "a cell counts the requests that failed + those that succeeded after over 300 ms";
         List<String> lines = new ArrayList<>(List.of(legend));
-        lines.addAll(notes);
+
         if (find(NodeEvent.CALM, sample -> sample.failedOrSlow() > 0).isPresent()) {
             lines.add("requests failed or were slow without a fault: lower --rate");
         }
@@ -90,7 +77,6 @@ record SickNodeReport(List<Sample> samples) {
                 title,
                 lines,
                 samples.stream().map(Sample::summary).toList(),
-                Optional.of(chart(title)),
                 Optional.of(table()));
     }
 
@@ -107,31 +93,6 @@ record SickNodeReport(List<Sample> samples) {
         StringWriter text = new StringWriter();
         table.printMarkdown(distinct(Sample::event), new PrintWriter(text));
         return text.toString();
-    }
-
-    private BarGridChart chart(String title) {
-        return new BarGridChart(
-                title,
-                List.of(
-                        "Percentage of requests that failed or took over 300 ms,",
-                        "through the healthy nodes and through all nodes. Lower is better."),
-                distinct(sample -> new RowLabel("Event", sample.event().toString())),
-                SCOPES,
-                distinct(Sample::system).stream().map(this::panel).toList(),
-                new BarGridChart.Style(116, 52, 30, List.of(0, 1)));
-    }
-
-    private Panel panel(SickSystem system) {
-        return new Panel(system.title, SCOPES.stream().map(scope -> bars(system, scope)).toList());
-    }
-
-    private List<Bar> bars(SickSystem system, String scope) {
-        Predicate<Sample> inColumn =
-                sample -> sample.system() == system && sample.scope().equals(scope);
-        Bar missing = new Bar(MeasuredValue.of(Double.NaN), "%", "–");
-        return distinct(Sample::event).stream()
-                .map(event -> find(event, inColumn).map(Sample::bar).orElse(missing))
-                .toList();
     }
 
     private Optional<Sample> find(NodeEvent event, Predicate<Sample> inColumn) {

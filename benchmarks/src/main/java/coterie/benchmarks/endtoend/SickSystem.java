@@ -2,25 +2,15 @@ package coterie.benchmarks.endtoend;
 
 import java.util.Locale;
 
-/** The systems that {@link SickNodeExperiment} compares. */
+/** How {@link SickNodeExperiment} sends requests: through a balancer, or with the Java client. */
 enum SickSystem {
     COTERIE("Coterie"),
-    JAVA_CLIENT("Java client"),
-    ETCD_LEADER("etcd, sick leader"),
-    ETCD_FOLLOWER("etcd, sick follower");
+    JAVA_CLIENT("Java client");
 
     final String title;
 
     SickSystem(String title) {
         this.title = title;
-    }
-
-    boolean isEtcd() {
-        return this == ETCD_LEADER || this == ETCD_FOLLOWER;
-    }
-
-    String healthPath() {
-        return isEtcd() ? "/health" : "/health/ready";
     }
 
     /** The name on the command line. */

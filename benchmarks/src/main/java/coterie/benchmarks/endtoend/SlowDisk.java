@@ -65,16 +65,15 @@ final class SlowDisk implements AutoCloseable {
         Path program = work.resolve(PROGRAM);
         try (InputStream text = SlowDisk.class.getResourceAsStream(PROGRAM + ".c")) {
             Files.copy(Objects.requireNonNull(text), source);
-            var _ =
-                    MeasuredCommand.run(
-                            List.of(
-                                    "gcc",
-                                    "-O2",
-                                    "-D_FILE_OFFSET_BITS=64",
-                                    "-I/usr/include/fuse3",
-                                    source.toString(),
-                                    "-lfuse3",
-                                    "-o" + program));
+            ExternalCommand.run(
+                    List.of(
+                            "gcc",
+                            "-O2",
+                            "-D_FILE_OFFSET_BITS=64",
+                            "-I/usr/include/fuse3",
+                            source.toString(),
+                            "-lfuse3",
+                            "-o" + program));
             return program;
         } catch (IOException e) {
             throw new IOException("a slow disk needs gcc, fuse3 and libfuse3-dev 3.12 or later", e);

@@ -4,10 +4,8 @@ import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
 
 import coterie.benchmarks.load.ConsistencySettings;
-import coterie.benchmarks.load.KeyDistribution;
 import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.OperationStats;
-import coterie.benchmarks.load.RunResult;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantSummary;
@@ -26,7 +24,6 @@ final class StoreComparison {
 
     private static final String COTERIE_LABEL = "Coterie";
     private static final String STRONG_LABEL = "Coterie, strong keys";
-    private static final double TAIL_LATENCY_LOAD_FACTOR = .6;
 
     /** A p99.9 needs longer runs than a throughput does. */
     private static final int EQUAL_RATE_DURATION_FACTOR = 3;
@@ -43,10 +40,7 @@ final class StoreComparison {
         writes,
         mixed,
         reads,
-        strong,
-        rate,
-        batches,
-        alone
+        rate
     }
 
     /** Loads the keys into each store, and warms it up. */
@@ -69,20 +63,20 @@ final class StoreComparison {
         return testbed.newCase(
                 servers,
                 bucket,
-                testbed.size().keyCountFor(Testbed.VALUE_BYTES),
+                testbed.size().keys(),
                 Testbed.VALUE_BYTES,
-                strictVariant(name, Mix.A, 2));
+                strictVariant(name, Mix.A));
     }
 
     /** It names the quorum, because the default of releases before 0.10 is sloppy. */
-    private Variant strictVariant(String name, Mix mix, int r) {
-        Variant variant = testbed.closedLoop(name, mix, r, 2);
+    private Variant strictVariant(String name, Mix mix) {
+        Variant variant = testbed.closedLoop(name, mix, 2, 2);
         return variant.with(variant.quorums().with(ConsistencySettings.Setting.quorum, "strict"));
     }
 
     private List<Testbed.Case> withMix(Mix mix, List<Testbed.Case> cases) {
         return cases.stream()
-                .map(loadCase -> loadCase.with(strictVariant(loadCase.name(), mix, 2)))
+                .map(loadCase -> loadCase.with(strictVariant(loadCase.name(), mix)))
                 .toList();
     }
 
@@ -109,15 +103,11 @@ final class StoreComparison {
         if (parts.contains(Part.reads)) {
             sections.add(compare("reads", "Only reads", storesAndStrongKeys(Mix.C)));
         }
-        if (parts.contains(Part.strong)) {
-            sections.addAll(compareStrongKeys());
-        }
+
         if (parts.contains(Part.rate)) {
             sections.add(compareAtRate(requestsPerSecond));
         }
-        if (parts.contains(Part.batches)) {
-            sections.add(measureBatches());
-        }
+
         return sections;
     }
 
@@ -175,62 +165,8 @@ final class StoreComparison {
         return strongCase;
     }
 
-    /**
-     * The other stores must be stopped first, because their flushes and compactions would distort
-     * Coterie's tail latency and disk writes.
-     */
-    List<ExperimentResult> measureCoterieAlone(SystemUnderTest bareServer)
-            throws IOException, InterruptedException {
-        ExperimentResult tail = measureTailLatency();
-        ExperimentResult singleReplicaReads =
-                compare(
-                        "bare",
-                        "Reads at R = 1, and a Vert.x server that returns a constant",
-                        List.of(
-                                coterieCase.with(strictVariant(COTERIE_LABEL, Mix.C, 1)),
-                                newCase("bare", bareServer, BUCKET)
-                                        .with(strictVariant("the bare server", Mix.C, 1))));
-        ExperimentResult merging =
-                compare(
-                        "merging",
-                        "Each read followed by a write that merges its siblings",
-                        withMix(Mix.M, List.of(siblingsCase, coterieCase)));
-        return List.of(singleReplicaReads, merging, tail, measureWriteAmplification());
-    }
-
-    private ExperimentResult measureBatches() throws IOException, InterruptedException {
-        Testbed.Case batches =
-                BatchExperiment.batched(testbed, coterieCase, BUCKET)
-                        .closedLoop("Coterie, batches", testbed.distribution(), Testbed.NODES);
-        testbed.warmUp(batches);
-        return new ExperimentResult(
-                "batches",
-                "50% reads in batches, from one client for each node",
-                List.of(
-                        "a batch counts as one request, and has "
-                                + BatchExperiment.KEYS_PER_BATCH
-                                + " keys"),
-                testbed.measureInterleaved(List.of(batches, coterieCase)));
-    }
-
-    /** Compares only with etcd, because the other stores are not linearizable here. */
-    private List<ExperimentResult> compareStrongKeys() throws IOException, InterruptedException {
-        Testbed.Case strong = strongCase();
-        List<Testbed.Case> etcd =
-                storeCases.stream().filter(loadCase -> loadCase.name().equals("etcd")).toList();
-        List<ExperimentResult> sections = new ArrayList<>();
-        for (Mix mix : List.of(Mix.W, Mix.C)) {
-            List<Testbed.Case> cases = new ArrayList<>(List.of(strong.with(strongVariant(mix))));
-            cases.addAll(withMix(mix, etcd));
-            cases.addAll(withMix(mix, List.of(coterieCase)));
-            String kind = mix == Mix.W ? "writes" : "reads";
-            sections.add(compare("strong-" + kind, "Linearizable " + kind, cases));
-        }
-        return sections;
-    }
-
     private Variant strongVariant(Mix mix) {
-        Variant ordinary = strictVariant(STRONG_LABEL, mix, 2);
+        Variant ordinary = strictVariant(STRONG_LABEL, mix);
         return ordinary.with(ordinary.quorums().withStrong(true));
     }
 
@@ -255,55 +191,5 @@ final class StoreComparison {
             }
         }
         return new ExperimentResult(name, title, ratios, rows);
-    }
-
-    private ExperimentResult measureTailLatency() throws IOException, InterruptedException {
-        Duration duration = testbed.size().jitWarmup();
-        RunResult _ = coterieCase.measure(0);
-        VariantSummary peak =
-                testbed.measureSustained(
-                        coterieCase.with(strictVariant("the peak", Mix.A, 2)), duration);
-        Testbed.Case belowPeak =
-                coterieCase.atRate(COTERIE_LABEL, TAIL_LATENCY_LOAD_FACTOR * peak.perSecond());
-        VariantSummary row = testbed.measureSustained(belowPeak, duration.multipliedBy(2));
-        String ratio =
-                format(
-                        "p99 of all requests: %.1f times their median",
-                        row.percentileMillis(OperationStats::latencies, 99).value()
-                                / row.percentileMillis(OperationStats::latencies, 50).value());
-        return new ExperimentResult(
-                "tail", "50% reads at 60% of peak throughput", List.of(ratio), List.of(row, peak));
-    }
-
-    private ExperimentResult measureWriteAmplification() throws IOException, InterruptedException {
-        List<String> ratios = new ArrayList<>();
-        List<VariantSummary> rows = new ArrayList<>();
-        Duration duration = testbed.size().jitWarmup().multipliedBy(2);
-        // Unmeasured: the commit log grows during the first two long flushes,
-        // and a new segment is written twice.
-        VariantSummary _ =
-                testbed.measureSustained(
-                        coterieCase.with(strictVariant(COTERIE_LABEL, Mix.W, 2)), duration);
-        for (KeyDistribution.Name distribution :
-                List.of(KeyDistribution.Name.zipfian, KeyDistribution.Name.uniform)) {
-            Testbed.Case load =
-                    coterieCase
-                            .with(strictVariant(COTERIE_LABEL, Mix.W, 2))
-                            .closedLoop(distribution + " keys", distribution, Testbed.CLIENTS);
-            RunResult _ = load.measure(0);
-            double before = DiskWrites.bytesSinceBoot();
-            VariantSummary row = testbed.measureSustained(load, duration);
-            double writes = row.median(run -> run.stats().succeeded());
-            double ratio = (DiskWrites.bytesSinceBoot() - before) / writes / Testbed.VALUE_BYTES;
-            ratios.add(
-                    Double.isNaN(ratio)
-                            ? "disk write counters are unavailable"
-                            : format(
-                                    "%s: %.1f times the bytes that clients wrote",
-                                    load.name(), ratio));
-            rows.add(row);
-        }
-        return new ExperimentResult(
-                "disk", "Bytes that Coterie writes to disk for three replicas", ratios, rows);
     }
 }

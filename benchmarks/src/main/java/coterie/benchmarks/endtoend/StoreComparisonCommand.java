@@ -5,12 +5,10 @@ import static coterie.benchmarks.harness.Formats.format;
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.TableOptions;
-import coterie.benchmarks.load.JvmFlags;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.peers.Etcd;
 import coterie.benchmarks.peers.ExternalStore;
-import coterie.benchmarks.peers.Redis;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -23,15 +21,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code ./coterie bench peers} command, which compares Coterie with etcd, Redis and Cassandra.
- */
+/** The {@code ./coterie bench peers} command, which compares Coterie with etcd and Cassandra. */
 @Command(
         name = "peers",
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Compares Coterie with etcd, Redis and Cassandra, if they are installed.",
+            "Compares Coterie with etcd and Cassandra, if they are installed.",
             "It starts three nodes of each on loopback, warms them up, and measures them in interleaved runs."
         },
         footer = "coterie bench peers --short")
@@ -40,7 +36,7 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
             names = "--only",
             split = ",",
             paramLabel = "STORE",
-            description = "etcd, redis, cassandra, or none. Default: all that are installed.")
+            description = "etcd, cassandra, or none. Default: all that are installed.")
     private List<Store> only = List.of();
 
     @Option(
@@ -65,7 +61,6 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
     enum Store {
         cassandra,
         etcd,
-        redis,
         none
     }
 
@@ -80,16 +75,14 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
         }
         List<ProcessCluster> runningClusters = new ArrayList<>();
         try {
-            Testbed testbed =
-                    options.createTestbed(options.experimentSize(), new ProgressPrinter(err()));
+            Testbed testbed = options.createTestbed(new ProgressPrinter(err()));
             List<String> setupNotes =
                     new ArrayList<>(
                             List.of(
                                     format(
                                             "three nodes of each; 64 clients with a connection each; "
                                                     + "%,d %s keys of 1 KiB",
-                                            testbed.size().keyCountFor(Testbed.VALUE_BYTES),
-                                            testbed.distribution()),
+                                            testbed.size().keys(), testbed.distribution()),
                                     "Coterie: defaults, R = W = 2, `strict`, last-write-wins, at any node"));
             Map<String, SystemUnderTest> otherStores = new LinkedHashMap<>();
             for (ExternalStore store : selectedStores()) {
@@ -108,8 +101,7 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
                     return 1;
                 }
             }
-            ExperimentReport report =
-                    new ExperimentReport(measure(testbed, otherStores, runningClusters));
+            ExperimentReport report = new ExperimentReport(measure(testbed, otherStores));
             tables.write(
                     "peers",
                     out -> {
@@ -129,43 +121,20 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
 
     private List<ExternalStore> selectedStores() {
         Map<Store, ExternalStore> stores =
-                new EnumMap<>(
-                        Map.of(
-                                Store.cassandra,
-                                cassandra.create(),
-                                Store.etcd,
-                                new Etcd(),
-                                Store.redis,
-                                new Redis()));
+                new EnumMap<>(Map.of(Store.cassandra, cassandra.create(), Store.etcd, new Etcd()));
         stores.keySet().removeIf(store -> !only.isEmpty() && !only.contains(store));
         return List.copyOf(stores.values());
     }
 
     private List<ExperimentResult> measure(
-            Testbed testbed,
-            Map<String, SystemUnderTest> otherStores,
-            List<ProcessCluster> otherClusters)
+            Testbed testbed, Map<String, SystemUnderTest> otherStores)
             throws IOException, InterruptedException {
-        try (ProcessCluster cluster = testbed.startNodes();
-                ProcessCluster bareServer =
-                        new ProcessCluster()
-                                .startBareServer(
-                                        Testbed.VALUE_BYTES,
-                                        Runtime.getRuntime().availableProcessors(),
-                                        JvmFlags.ofFirstReadableProcess(
-                                                cluster.allNodes().cpuTime().pids()))) {
+        try (ProcessCluster cluster = testbed.startNodes()) {
             cluster.setBucketProperties(
                     StoreComparison.BUCKET, "{\"conflict\":\"last-write-wins\"}");
             StoreComparison comparison =
                     new StoreComparison(testbed, cluster.allNodes(), otherStores);
-            List<ExperimentResult> sections =
-                    new ArrayList<>(comparison.compareWithOtherStores(parts, requestsPerSecond));
-            otherClusters.forEach(ProcessCluster::close);
-            otherClusters.clear();
-            if (parts.contains(StoreComparison.Part.alone)) {
-                sections.addAll(comparison.measureCoterieAlone(bareServer.allNodes()));
-            }
-            return sections;
+            return comparison.compareWithOtherStores(parts, requestsPerSecond);
         }
     }
 }

@@ -73,15 +73,6 @@ record Testbed(
                     bench, new LoadBenchmark.Trial(variant, trial.servers(), trial.contexts()));
         }
 
-        /**
-         * Returns a closed-loop case with the same mix and quorums, and the given key distribution
-         * and number of clients.
-         */
-        Case closedLoop(String name, KeyDistribution.Name distribution, int clients) {
-            Variant base = trial.variant();
-            return with(new Variant(name, base.mix(), distribution, clients, 0, base.quorums()));
-        }
-
         /** Returns a case that sends this load at a fixed rate. */
         Case atRate(String name, double perSecond) {
             Variant base = trial.variant();
@@ -93,12 +84,6 @@ record Testbed(
                             FIXED_RATE_CLIENTS,
                             perSecond,
                             base.quorums()));
-        }
-
-        /** Returns a case that sends this load to the given nodes of the same cluster. */
-        Case withServers(SystemUnderTest servers) {
-            return new Case(
-                    bench, new LoadBenchmark.Trial(trial.variant(), servers, trial.contexts()));
         }
 
         /** Writes an initial value to every key. */

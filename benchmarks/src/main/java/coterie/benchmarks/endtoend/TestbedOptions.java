@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 final class TestbedOptions {
     private static final int MAX_SECONDS = 300;
 
-    @Option(names = "--short", description = "Fewer keys, shorter runs, fewer rates.")
+    @Option(names = "--short", description = "Fewer keys and shorter runs.")
     private boolean isShort;
 
     @Option(
@@ -39,7 +39,7 @@ final class TestbedOptions {
             names = "--distribution",
             defaultValue = "zipfian",
             description =
-                    "The key distribution, except for the key count and overload benchmarks:"
+                    "The key distribution of comparisons with other stores or builds:"
                             + " ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
     private KeyDistribution.Name distribution = KeyDistribution.Name.zipfian;
 
@@ -53,7 +53,7 @@ final class TestbedOptions {
     @Mixin private final PatienceOption patience = new PatienceOption();
     @Mixin private final LauncherOption launcher = new LauncherOption();
 
-    ExperimentSize experimentSize() {
+    private ExperimentSize experimentSize() {
         ExperimentSize size =
                 isTiny ? ExperimentSize.TINY : isShort ? ExperimentSize.SHORT : ExperimentSize.FULL;
         if (seconds != null && (seconds < 1 || seconds > MAX_SECONDS)) {
@@ -65,7 +65,8 @@ final class TestbedOptions {
                 seconds == null ? size.runDuration() : Duration.ofSeconds(seconds));
     }
 
-    Testbed createTestbed(ExperimentSize size, ProgressPrinter progress) {
+    Testbed createTestbed(ProgressPrinter progress) {
+        ExperimentSize size = experimentSize();
         Rounds rounds = patience.createRounds(size.jitWarmup());
         return new Testbed(launcher.command(), size, distribution, seed, rounds, progress);
     }

@@ -1,15 +1,14 @@
 /**
- * The end-to-end benchmark {@code ./coterie bench outside}. It measures what clients of three
- * {@code serve} processes observe: by value size, by key count, up to saturation, under overload,
- * and with a dead or sick node.
+ * The benchmarks of server processes: {@code ./coterie bench outside} and {@code peers}.
  *
- * <p>In reading order: {@link coterie.benchmarks.endtoend.EndToEndCommand} parses the options. The
- * experiments are {@link coterie.benchmarks.endtoend.ValueSizeExperiment}, {@link
- * coterie.benchmarks.endtoend.KeyCountExperiment}, {@link
- * coterie.benchmarks.endtoend.RateCurveExperiment}, {@link
- * coterie.benchmarks.endtoend.OverloadExperiment} and {@link
- * coterie.benchmarks.endtoend.DeadNodeExperiment}, and {@link
- * coterie.benchmarks.endtoend.ExperimentSize} sets their size. Their results are {@link
+ * <p>In reading order: {@link coterie.benchmarks.endtoend.EndToEndCommand} runs {@link
+ * coterie.benchmarks.endtoend.SickNodeExperiment}, {@link
+ * coterie.benchmarks.endtoend.MemoryExperiment}, {@link
+ * coterie.benchmarks.endtoend.ColdDataExperiment} and {@link
+ * coterie.benchmarks.endtoend.BaselineExperiment}, and {@link
+ * coterie.benchmarks.endtoend.StoreComparisonCommand} runs {@link
+ * coterie.benchmarks.endtoend.StoreComparison}. All share a {@link
+ * coterie.benchmarks.endtoend.Testbed}. Their results are {@link
  * coterie.benchmarks.endtoend.ExperimentResult}s, which {@link
  * coterie.benchmarks.endtoend.ExperimentReport} prints.
  *

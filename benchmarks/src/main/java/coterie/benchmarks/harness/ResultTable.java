@@ -14,17 +14,14 @@ import java.util.stream.Collectors;
  * @param <R> the type of a row
  */
 public final class ResultTable<R> {
-    /** The value of a cell that does not apply to its row. */
-    public static final Object BLANK = new Object();
 
     private record Column<R>(String heading, int width, String pattern, Function<R, ?> value) {
         String cell(R row) {
-            Object cell = value.apply(row);
-            return BLANK.equals(cell) ? "" : format(pattern, cell);
+            return format(pattern, value.apply(row));
         }
 
         String markdown(R row) {
-            return BLANK.equals(value.apply(row)) ? " |" : " " + cell(row) + " |";
+            return " " + cell(row) + " |";
         }
 
         String pad(String text) {
@@ -79,12 +76,7 @@ public final class ResultTable<R> {
     /** Prints aligned text. */
     public void printText(Iterable<R> rows, PrintWriter out) {
         out.println(join(" ", column -> column.pad(column.heading())));
-        rows.forEach(row -> printTextRow(row, out));
-    }
-
-    /** Appends a row to aligned text, for results that arrive slowly. */
-    public void printTextRow(R row, PrintWriter out) {
-        out.println(join(" ", column -> column.pad(column.cell(row))));
+        rows.forEach(row -> out.println(join(" ", column -> column.pad(column.cell(row)))));
         out.flush();
     }
 

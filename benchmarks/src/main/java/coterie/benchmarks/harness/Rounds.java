@@ -75,11 +75,6 @@ public final class Rounds {
         return keep(name, best);
     }
 
-    /** Measures a round that cannot be repeated. */
-    public <T> T measureOnce(String name, Round<T> round) throws IOException, InterruptedException {
-        return keep(name, attempt(round));
-    }
-
     /** Prints the items of a Markdown list. */
     public void printNotes(PrintWriter out) {
         if (counters.get().ticks() == 0) {

@@ -44,11 +44,6 @@ public class Runs<R> {
         return Double.isNaN(max(metric)) ? Double.NaN : median(metric);
     }
 
-    /** The median, or the greater of the two middle values if the number of runs is even. */
-    public double upperMedian(ToDoubleFunction<R> metric) {
-        return sorted(metric)[results.size() / 2];
-    }
-
     public double min(ToDoubleFunction<R> metric) {
         return sorted(metric)[0];
     }

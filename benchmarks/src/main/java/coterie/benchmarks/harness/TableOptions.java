@@ -37,7 +37,7 @@ public final class TableOptions {
      *
      * @param arguments the arguments of {@code ./coterie}
      */
-    public static String shellCommand(List<String> arguments) {
+    private static String shellCommand(List<String> arguments) {
         return arguments.stream()
                 .map(word -> word.matches("[\\w./=,:-]+") ? word : "'" + word + "'")
                 .collect(Collectors.joining(" ", "./coterie ", ""));

@@ -137,33 +137,9 @@ public final class AdminProbe implements AutoCloseable {
         }
     }
 
-    /** The number of hints that all nodes hold. */
-    public long pendingHintCount() throws IOException, InterruptedException {
-        long hints = 0;
-        for (Endpoint endpoint : endpoints) {
-            for (JsonNode target : get(endpoint, "/v1/hints").path("targets")) {
-                hints += target.path("hints").longValue();
-            }
-        }
-        return hints;
-    }
-
     /** The number of records that a node stores. */
     public long keyCount(int node) throws IOException, InterruptedException {
         return get(endpoints.get(node), "/v1/node").at("/storage/keys").longValue();
-    }
-
-    /** The number of Merkle trees that a node has yet to rebuild. */
-    public int rebuildingTreeCount(int node) throws IOException, InterruptedException {
-        return get(endpoints.get(node), "/v1/node").at("/antiEntropy/trees/rebuilding").intValue();
-    }
-
-    /**
-     * Whether a node started empty, and anti-entropy repair has not yet verified all its
-     * partitions.
-     */
-    public boolean isRefilling(int node) throws IOException, InterruptedException {
-        return !get(endpoints.get(node), "/v1/hints").path("unverified").isEmpty();
     }
 
     /**
@@ -175,33 +151,11 @@ public final class AdminProbe implements AutoCloseable {
         return sendForJson(HttpRequest.newBuilder(endpoint.resolve(path)));
     }
 
-    /**
-     * Sends a POST without a body.
-     *
-     * @throws IOException if the request fails
-     */
-    void post(Endpoint endpoint, String path) throws IOException, InterruptedException {
-        JsonNode _ =
-                sendForJson(
-                        HttpRequest.newBuilder(endpoint.resolve(path))
-                                .POST(HttpRequest.BodyPublishers.noBody()));
-    }
-
     void put(Endpoint endpoint, String path, String body) throws IOException, InterruptedException {
         JsonNode _ =
                 sendForJson(
                         HttpRequest.newBuilder(endpoint.resolve(path))
                                 .PUT(HttpRequest.BodyPublishers.ofString(body)));
-    }
-
-    /** Calls an operation of the DynamoDB API on the first node. */
-    public void callDynamoDb(String operation, String json)
-            throws IOException, InterruptedException {
-        JsonNode _ =
-                sendForJson(
-                        HttpRequest.newBuilder(endpoints.getFirst().resolve("/"))
-                                .header("X-Amz-Target", "DynamoDB_20120810." + operation)
-                                .POST(HttpRequest.BodyPublishers.ofString(json)));
     }
 
     private JsonNode sendForJson(HttpRequest.Builder builder)

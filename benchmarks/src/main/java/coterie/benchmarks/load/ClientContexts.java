@@ -23,16 +23,6 @@ public final class ClientContexts {
         this.maxPerClient = maxPerClient;
     }
 
-    /**
-     * Returns a placeholder for workloads that track their own contexts and have preloaded all
-     * keys.
-     */
-    static ClientContexts placeholder() {
-        ClientContexts contexts = new ClientContexts(1, 1);
-        contexts.isPreloaded = true;
-        return contexts;
-    }
-
     /** Returns the private cache of the client with this index. */
     ContextCache forClient(int client) {
         while (byClient.size() <= client) {
@@ -65,7 +55,7 @@ public final class ClientContexts {
      */
     PreloadWorkload preloadWorkload(int valueBytes, boolean isBucketEmpty, IntUnaryOperator order) {
         isPreloaded = true;
-        return PreloadWorkload.ofValues(byKey, valueBytes, isBucketEmpty, order);
+        return new PreloadWorkload(byKey, valueBytes, isBucketEmpty, order);
     }
 
     boolean isPreloaded() {

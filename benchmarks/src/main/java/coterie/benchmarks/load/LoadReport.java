@@ -6,14 +6,13 @@ import static coterie.benchmarks.harness.Formats.percent;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import coterie.benchmarks.charts.BarChart;
-import coterie.benchmarks.charts.BarSeries;
+import coterie.benchmarks.charts.BarGridChart;
 import coterie.benchmarks.charts.Chart;
+import coterie.benchmarks.harness.Formats;
 import coterie.benchmarks.harness.PairedRatio;
 import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.load.ClientOperation.Kind;
 import java.io.PrintWriter;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -216,23 +215,32 @@ public final class LoadReport {
 
     /** The charts, by the suffixes of their file names. */
     public Map<String, Chart> charts() {
-        BarSeries throughput = bars("all nodes together", RunResult::throughput);
-        BarSeries cost = bars("server µs", RunResult::serverMicros);
-        Map<String, Chart> charts = new LinkedHashMap<>();
-        charts.put(
-                "throughput", chart("Throughput over HTTP", "operations per second", throughput));
-        charts.put("cost", chart("CPU time of all nodes", "µs per operation", cost));
-        return charts;
+        BarGridChart.Panel panel =
+                new BarGridChart.Panel(
+                        "All nodes together",
+                        List.of(
+                                bars("1/s", RunResult::throughput),
+                                bars("µs", RunResult::serverMicros)));
+        return Map.of(
+                "throughput",
+                new BarGridChart(
+                        "Throughput over HTTP",
+                        List.of("Medians. Whiskers are the range of the runs."),
+                        summaries.stream()
+                                .map(row -> new BarGridChart.RowLabel("Variant", row.name()))
+                                .toList(),
+                        List.of("operations per second", "CPU time of an operation, µs"),
+                        List.of(panel),
+                        new BarGridChart.Style(220, 160, 70, List.of(0, 1))));
     }
 
-    private Chart chart(String title, String unit, BarSeries bars) {
-        List<String> variants = summaries.stream().map(VariantSummary::name).toList();
-        return new BarChart(title, unit, "", variants, List.of(bars));
-    }
-
-    private BarSeries bars(String label, ToDoubleFunction<RunResult> metric) {
-        return new BarSeries(
-                label, summaries.stream().map(row -> row.medianWithRange(metric)).toList());
+    private List<BarGridChart.Bar> bars(String unit, ToDoubleFunction<RunResult> metric) {
+        return summaries.stream()
+                .map(row -> row.medianWithRange(metric))
+                .map(median ->
+                        new BarGridChart.Bar(
+                                median, unit, Formats.twoSignificantDigits(median.value())))
+                .toList();
     }
 
     private double ratioToFirstVariant(VariantSummary summary) {

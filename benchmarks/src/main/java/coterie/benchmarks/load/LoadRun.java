@@ -61,15 +61,7 @@ final class LoadRun {
 
     /** Like {@link #measure(int)}, but ends early once each client has sent this many requests. */
     RunResult measure(int run, long requestsPerClient) throws InterruptedException {
-        return measure(run, mixedWorkloads(requestsPerClient));
-    }
-
-    /**
-     * Measures custom workloads instead of the variant's mix.
-     *
-     * @param workloads maps a client's index to its workload
-     */
-    RunResult measure(int run, IntFunction<Workload> workloads) throws InterruptedException {
+        IntFunction<Workload> workloads = mixedWorkloads(requestsPerClient);
         long start = System.nanoTime();
         long measuredFrom = start + plan.warmup().toNanos();
         MeasurementWindow window =
@@ -133,19 +125,7 @@ final class LoadRun {
 
     /** Returns when every key has been loaded or has failed too often. */
     void preload(PreloadWorkload workload, ProgressPrinter progress) throws InterruptedException {
-        runToCompletion(
-                _ -> workload.forClient(),
-                progress.printEveryNthCall(POLLS_PER_SECOND, workload::status));
-        progress.println(workload.status());
-    }
-
-    /**
-     * Runs until all workloads are exhausted.
-     *
-     * @param onPoll called {@link #POLLS_PER_SECOND} times per second while they run
-     */
-    void runToCompletion(IntFunction<Workload> workloads, Runnable onPoll)
-            throws InterruptedException {
+        Runnable onPoll = progress.printEveryNthCall(POLLS_PER_SECOND, workload::status);
         long start = System.nanoTime();
         MeasurementWindow endlessWindow = new MeasurementWindow(start, start + Long.MAX_VALUE / 2);
         List<ClientLoop> loops = new ArrayList<>();
@@ -153,7 +133,7 @@ final class LoadRun {
             IntervalStats unusedStats = IntervalStats.singleInterval(endlessWindow, true);
             loops.add(
                     newLoop(
-                            workloads,
+                            _ -> workload.forClient(),
                             thread,
                             new ArrivalSchedule.ClosedLoop(),
                             endlessWindow,
@@ -167,6 +147,7 @@ final class LoadRun {
             }
             running.forEach(LoadRun::awaitResult);
         }
+        progress.println(workload.status());
     }
 
     private ArrivalSchedule arrivals(long start, int thread) {

@@ -34,7 +34,7 @@ public final class PreloadOrder {
                 IntStream.range(0, keys)
                         .parallel()
                         .mapToLong(index -> {
-                            long hash = LoadGenerator.key(bucket, index).hash();
+                            long hash = RequestEncoder.key(bucket, index).hash();
                             long group = partitioner.of(hash).value() / PARTITIONS_PER_GROUP;
                             long hashInPartition =
                                     hash << partitionBits >>> (GROUP_BITS + INDEX_BITS);
@@ -46,10 +46,6 @@ public final class PreloadOrder {
         // Group numbers never use their highest bit,
         // so no value is negative and a signed sort works.
         Arrays.parallelSort(sorted);
-    }
-
-    public int keys() {
-        return sorted.length;
     }
 
     /** Returns the index of the key at this position of the order, counting from 0. */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * or the exit of this JVM ends them and deletes the directory.
  *
  * <p>Each {@code start} method returns once the servers are ready, and closes the cluster if they
- * fail to start. After {@link #stop}, the same method restarts them on their data.
+ * fail to start.
  */
 public final class ProcessCluster implements AutoCloseable {
     public static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
@@ -41,7 +41,6 @@ public final class ProcessCluster implements AutoCloseable {
     private List<Integer> ports = List.of();
     private List<Endpoint> endpoints = List.of();
     private boolean isDev;
-    private boolean isBare;
 
     /** An empty cluster for servers other than Coterie. */
     public ProcessCluster() throws IOException {
@@ -58,8 +57,7 @@ public final class ProcessCluster implements AutoCloseable {
     /** Starts one {@code coterie serve} process for each node, on free ports. */
     public ProcessCluster startServe(int nodes, List<String> settings) throws IOException {
         return start(() -> {
-            // The stored cluster metadata names the peer ports, so a restart keeps them.
-            ports = ports.isEmpty() ? Ports.findFree(2 * nodes) : ports;
+            ports = Ports.findFree(2 * nodes);
             String members =
                     IntStream.range(0, nodes)
                             .mapToObj(node ->
@@ -80,13 +78,7 @@ public final class ProcessCluster implements AutoCloseable {
         });
     }
 
-    /** Starts one more {@code serve} process, which gets no clients, and returns its id at once. */
-    public String join() throws IOException {
-        var _ = joinWith(launcher);
-        return nodeId(processes.size() - 1);
-    }
-
-    /** Like {@link #join}, with another command for Coterie. Returns the node's HTTP address. */
+    /** Starts one more node with this command for Coterie, and returns its HTTP address at once. */
     public Endpoint joinWith(List<String> command) throws IOException {
         List<Integer> free = Ports.findFree(2);
         launchNode(
@@ -129,82 +121,29 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     /**
-     * Starts all nodes in one {@code coterie dev} process, without periodic anti-entropy. A node
-     * that restarts there finds its code already compiled, and the process's CPU time is that of
-     * all nodes.
+     * Starts all nodes in one {@code coterie dev} process, without periodic anti-entropy. The
+     * process's CPU time is that of all nodes.
      *
      * @param httpPort the port of the first node; the others follow
-     * @param jvmFlags added to the launcher's
      */
-    public ProcessCluster startDev(
-            int nodes, int httpPort, List<String> settings, List<String> jvmFlags)
-            throws IOException {
-        return startDev(nodes, 1, httpPort, settings, jvmFlags);
-    }
-
-    /** Like the other {@code startDev}, with this many nodes in each region. */
-    public ProcessCluster startDev(
-            int nodes, int regions, int httpPort, List<String> settings, List<String> jvmFlags)
-            throws IOException {
+    public ProcessCluster startDev(int nodes, int httpPort) throws IOException {
         isDev = true;
         ProcessBuilder dev =
                 coterieCommand(
                         launcher,
-                        settings,
+                        List.of(),
                         "dev",
                         "--nodes=" + nodes,
                         "--http-port=" + httpPort,
                         "--data=" + directory(),
                         "--anti-entropy.enabled=false");
-        // Releases before 0.4, which may be under test, lack the option.
-        if (regions > 1) {
-            dev.command(
-                    Stream.concat(dev.command().stream(), Stream.of("--regions=" + regions))
-                            .toList());
-        }
-        // Nodes are killed and restarted on purpose, which is not worth logging.
         dev.environment().putIfAbsent("COTERIE_LOG_LEVEL", "warn");
-        dev.environment()
-                .merge(
-                        "COTERIE_JAVA_OPTS",
-                        String.join(" ", jvmFlags),
-                        (inherited, added) -> added + " " + inherited);
         return start(() -> {
             launch(dev.redirectError(Redirect.INHERIT));
-            awaitDevOutput("ready ");
-            return IntStream.range(httpPort, httpPort + nodes * regions).boxed().toList();
-        });
-    }
-
-    /** Sends a command to the console of {@code coterie dev}, and waits for its confirmation. */
-    public void runConsoleCommand(String command, String confirmation) throws IOException {
-        send(processes.getFirst(), command);
-        awaitDevOutput(confirmation);
-    }
-
-    private void awaitDevOutput(String prefix) throws IOException {
-        if (awaitLine(processes.getFirst(), prefix) == null) {
-            throw new IOException("the cluster process exited");
-        }
-    }
-
-    /** Starts a {@link BareServer} with the same JDK and class path as this process. */
-    public ProcessCluster startBareServer(int bodyBytes, int eventLoops, List<String> jvmFlags)
-            throws IOException {
-        isBare = true;
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(jvmFlags);
-        command.addAll(
-                List.of("-cp", System.getProperty("java.class.path"), BareServer.class.getName()));
-        command.addAll(List.of(Integer.toString(bodyBytes), Integer.toString(eventLoops)));
-        return start(() -> {
-            launch(new ProcessBuilder(command).redirectError(Redirect.INHERIT));
-            String port = awaitLine(processes.getFirst(), BareServer.READY);
-            if (port == null) {
-                throw new IOException("the bare server did not start");
+            if (awaitLine(processes.getFirst(), "ready ") == null) {
+                throw new IOException("the cluster process exited");
             }
-            return List.of(Integer.parseInt(port));
+            return IntStream.range(httpPort, httpPort + nodes).boxed().toList();
         });
     }
 
@@ -278,10 +217,6 @@ public final class ProcessCluster implements AutoCloseable {
         return List.copyOf(processes);
     }
 
-    List<Endpoint> endpoints() {
-        return endpoints;
-    }
-
     /** The CPU time of the processes that are running now. */
     public CpuTimeReader cpuTime() {
         return new CpuTimeReader(
@@ -290,29 +225,7 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Spreads clients evenly over all nodes. */
     public SystemUnderTest allNodes() {
-        return firstNodes(endpoints.size());
-    }
-
-    /** Spreads clients over the first nodes only. CPU time is still that of all processes. */
-    public SystemUnderTest firstNodes(int nodes) {
-        return new SystemUnderTest(
-                endpoints.subList(0, nodes), new Routing.PerClient(nodes), cpuTime());
-    }
-
-    /** Like {@link #firstNodes}, with the last nodes. */
-    public SystemUnderTest lastNodes(int nodes) {
-        return new SystemUnderTest(
-                endpoints.subList(endpoints.size() - nodes, endpoints.size()),
-                new Routing.PerClient(nodes),
-                cpuTime());
-    }
-
-    /** Sends each request to a replica of its key. */
-    public SystemUnderTest routedToReplicas(String bucket, int keys)
-            throws IOException, InterruptedException {
-        try (AdminProbe probe = new AdminProbe(endpoints)) {
-            return new SystemUnderTest(endpoints, probe.replicaRouting(bucket, keys), cpuTime());
-        }
+        return new SystemUnderTest(endpoints, new Routing.PerClient(endpoints.size()), cpuTime());
     }
 
     /** Sets a bucket's properties, given as JSON. */
@@ -320,18 +233,6 @@ public final class ProcessCluster implements AutoCloseable {
             throws IOException, InterruptedException {
         try (AdminProbe probe = new AdminProbe(endpoints)) {
             probe.put(endpoints.getFirst(), "/v1/buckets/" + bucket, properties);
-        }
-    }
-
-    /** The disk space used by all nodes, not counting holes in sparse files. */
-    public long bytesOnDisk() throws IOException {
-        Process du = new ProcessBuilder("du", "-sk", directory().toString()).start();
-        try (BufferedReader output = du.inputReader(StandardCharsets.UTF_8)) {
-            String line = output.readLine();
-            if (line == null) {
-                throw new IOException("du cannot read " + directory());
-            }
-            return Long.parseLong(line.split("\t", 2)[0]) << 10;
         }
     }
 
@@ -349,18 +250,6 @@ public final class ProcessCluster implements AutoCloseable {
     /** Starts a killed process again without waiting. */
     public void restartWithoutWaiting(int process) throws IOException {
         processes.set(process, commands.get(process).start());
-    }
-
-    /** Shuts the servers down and keeps their data. Returns whether all exited with 0 in time. */
-    public boolean stop(Duration timeout) {
-        processes.forEach(isDev ? process -> send(process, "quit") : Process::destroy);
-        boolean isClean = true;
-        for (Process process : processes) {
-            isClean &= awaitExit(process, timeout) == 0;
-        }
-        processes.clear();
-        commands.clear();
-        return isClean;
     }
 
     /** Returns the exit status of a process, which is killed if it outlasts the timeout. */
@@ -383,8 +272,11 @@ public final class ProcessCluster implements AutoCloseable {
     @Override
     public void close() {
         // A single process exits quickly, and then removes its own temporary files.
-        if (isDev || isBare) {
-            stop(STOP_TIMEOUT);
+        if (isDev) {
+            for (Process process : processes) {
+                send(process, "quit");
+                int _ = awaitExit(process, STOP_TIMEOUT);
+            }
         }
         destroy();
         try {

@@ -3,7 +3,6 @@ package coterie.benchmarks.load;
 import coterie.ring.Key;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes HTTP requests to one endpoint. Everything but the key, context and value is encoded in
@@ -26,7 +25,6 @@ final class RequestEncoder {
     private final byte[] writeStart;
     private final byte[] writeEnd;
     private final PayloadGenerator values;
-    private final byte @Nullable [] mapUpdate;
     private final boolean overwrites;
 
     RequestEncoder(
@@ -34,32 +32,19 @@ final class RequestEncoder {
             String bucket,
             ConsistencySettings quorums,
             PayloadGenerator values) {
-        this(endpoint, bucket, quorums, values, null);
-    }
-
-    /**
-     * @param mapUpdate the update of a map that each write sends instead of a value, or null
-     */
-    RequestEncoder(
-            Endpoint endpoint,
-            String bucket,
-            ConsistencySettings quorums,
-            PayloadGenerator values,
-            @Nullable String mapUpdate) {
-        this.mapUpdate = mapUpdate == null ? null : ascii(mapUpdate);
         overwrites = "true".equals(quorums.values().get(ConsistencySettings.Setting.overwrite));
         String pathPrefix = quorums.isStrong() ? " /v1/strong/" : " /v1/kv/";
         String path = pathPrefix + bucket + "/";
         String versionAndHost = " HTTP/1.1\r\nHost: " + endpoint + "\r\n";
         readStart = ascii("GET" + path);
         readEnd = ascii(versionAndHost + quorums.headers(ClientOperation.Kind.READ) + "\r\n");
-        writeStart = ascii((mapUpdate == null ? "PUT" : "POST") + path);
+        writeStart = ascii("PUT" + path);
         writeEnd =
                 ascii(
                         versionAndHost
                                 + quorums.headers(ClientOperation.Kind.WRITE)
                                 + "Content-Type: application/octet-stream\r\nContent-Length: "
-                                + (mapUpdate == null ? values.length() : mapUpdate.length())
+                                + values.length()
                                 + "\r\n");
         this.values = values;
     }
@@ -79,10 +64,6 @@ final class RequestEncoder {
                 request.put(writeStart);
                 PayloadGenerator.putKey(operation.key(), request);
                 request.put(writeEnd);
-                if (mapUpdate != null) {
-                    request.put(LINE_END).put(mapUpdate);
-                    return;
-                }
                 if (operation.context() != null && !overwrites) {
                     request.put(CONTEXT).put(ascii(operation.context())).put(LINE_END);
                 }

@@ -96,19 +96,4 @@ public final class VariantOptions {
                         quorums)
                 .variantsFor(compare);
     }
-
-    /**
-     * Returns a read-only variant for the {@link BareServer}, with the first variant's clients and
-     * rate.
-     */
-    public Variant bareServerVariant() {
-        Variant first = variants().getFirst();
-        return new Variant(
-                "bare",
-                Mix.C,
-                distribution,
-                first.clients(),
-                first.rate(),
-                ConsistencySettings.DEFAULTS);
-    }
 }

@@ -16,15 +16,6 @@ public interface WireProtocol {
             (endpoint, bucket, quorums, values) ->
                     new HttpClientCodec(new RequestEncoder(endpoint, bucket, quorums, values));
 
-    /**
-     * Coterie's HTTP API, with every write sending this map update. The update must not be longer
-     * than the load's value size.
-     */
-    static WireProtocol mapUpdates(String json) {
-        return (endpoint, bucket, quorums, values) ->
-                new HttpClientCodec(new RequestEncoder(endpoint, bucket, quorums, values, json));
-    }
-
     /** Creates the codec for a new connection. */
     ClientCodec newCodec(
             Endpoint endpoint, String bucket, ConsistencySettings quorums, PayloadGenerator values);

@@ -7,7 +7,7 @@
  * coterie.benchmarks.micro.MerkleBenchmark}. {@link
  * coterie.benchmarks.micro.PaxosDecisionBenchmark} measures a decision of the metadata log.
  *
- * <p>{@code docs/benchmarks.md} explains how to run them. They must not use sockets, files or
+ * <p>{@code benchmarks/README.md} explains how to run them. They must not use sockets, files or
  * threads; {@code coterie.benchmarks.components} measures those.
  */
 @NullMarked

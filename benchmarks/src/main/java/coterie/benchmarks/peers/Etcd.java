@@ -9,21 +9,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a three-member etcd cluster. */
 public final class Etcd extends ExternalStore {
-    private final List<String> wrapper;
-
-    public Etcd() {
-        this(List.of());
-    }
-
-    /** Runs each member through a command that takes etcd's command line as its last arguments. */
-    public Etcd(List<String> wrapper) {
-        this.wrapper = wrapper;
-    }
+    public Etcd() {}
 
     @Override
     public String name() {
@@ -53,21 +43,17 @@ public final class Etcd extends ExternalStore {
             String peerUrl = "http://" + endpoints.get(NODES + node);
             launch(
                     cluster,
-                    Stream.concat(
-                                    wrapper.stream(),
-                                    Stream.of(
-                                            "etcd",
-                                            "--name=e" + node,
-                                            "--listen-client-urls=" + clientUrl,
-                                            "--advertise-client-urls=" + clientUrl,
-                                            "--listen-peer-urls=" + peerUrl,
-                                            "--initial-advertise-peer-urls=" + peerUrl,
-                                            "--initial-cluster=" + members,
-                                            // etcd keeps every revision, and by default rejects
-                                            // writes once they
-                                            // take 2 GiB.
-                                            "--quota-backend-bytes=" + (8L << 30)))
-                            .toList());
+                    List.of(
+                            "etcd",
+                            "--name=e" + node,
+                            "--listen-client-urls=" + clientUrl,
+                            "--advertise-client-urls=" + clientUrl,
+                            "--listen-peer-urls=" + peerUrl,
+                            "--initial-advertise-peer-urls=" + peerUrl,
+                            "--initial-cluster=" + members,
+                            // etcd keeps every revision, and by default rejects writes
+                            // once they take 2 GiB.
+                            "--quota-backend-bytes=" + (8L << 30)));
         }
         for (int node = 0; node < NODES; node++) {
             awaitLogMessage(cluster, node, "ready to serve client requests");

@@ -5,24 +5,17 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
-import coterie.replication.api.SnapshotOutcome;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongRequest;
-import coterie.replication.api.TransactionOutcome;
-import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.server.Server;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking client in the nodes' own process. It uses the nodes round-robin and reads any key.
- * Clients write disjoint sets of ordinary keys. Not thread-safe.
+ * Clients write disjoint sets of keys. Not thread-safe.
  */
 final class InProcessClient {
 
@@ -30,17 +23,15 @@ final class InProcessClient {
 
     private final List<Server> entryNodes;
     private final List<Server> runningNodes;
-    private final CostKeyspace keyspace;
+    private final Keyspace keyspace;
     private final int index;
     private final int clients;
     private final SplittableRandom random;
     private final Semaphore responses = new Semaphore(0);
-    private final UUID clientId = UUID.randomUUID();
     private int requestCounter;
     private int lastWrittenKey;
     private volatile @Nullable ReadOutcome readOutcome;
     private volatile @Nullable WriteOutcome writeOutcome;
-    private volatile @Nullable Object strongOutcome;
 
     /**
      * @param index this client's index, from 0
@@ -69,12 +60,11 @@ final class InProcessClient {
     }
 
     /** Reads a random key, and returns whether a value was found. */
-    boolean read(QuorumSize quorumSize, Quorum.Kind kind) throws InterruptedException {
+    boolean read(QuorumSize quorumSize) throws InterruptedException {
         return get(
                                 nextNode(),
                                 keyspace.key(quorumSize, random.nextInt(keyspace.size())),
-                                quorumSize,
-                                kind)
+                                quorumSize)
                         instanceof ReadOutcome.Read result
                 && !result.siblings().isAbsent();
     }
@@ -95,8 +85,7 @@ final class InProcessClient {
                 runningNodes.get(
                         (writer + 1 + random.nextInt(runningNodes.size() - 1))
                                 % runningNodes.size());
-        if (!(get(reader, key, setting.readQuorum(), Quorum.Kind.STRICT)
-                instanceof ReadOutcome.Read result)) {
+        if (!(get(reader, key, setting.readQuorum()) instanceof ReadOutcome.Read result)) {
             return Freshness.FAILED;
         }
         return result.siblings()
@@ -106,16 +95,16 @@ final class InProcessClient {
                 : Freshness.STALE;
     }
 
-    private @Nullable ReadOutcome get(Server node, Key key, QuorumSize quorumSize, Quorum.Kind kind)
+    private @Nullable ReadOutcome get(Server node, Key key, QuorumSize quorumSize)
             throws InterruptedException {
         node.store()
                 .get(
                         new GetRequest(
                                 key,
                                 null,
-                                kind == Quorum.Kind.SESSION ? null : quorumSize.n(),
+                                quorumSize.n(),
                                 new ReplicaCount.Exactly(quorumSize.required()),
-                                kind,
+                                Quorum.Kind.STRICT,
                                 TIMEOUT_NANOS),
                         outcome -> {
                             readOutcome = outcome;
@@ -126,7 +115,7 @@ final class InProcessClient {
     }
 
     /** Overwrites one of this client's keys, and returns whether the write was acknowledged. */
-    boolean write(QuorumSize quorumSize, Quorum.Kind kind) throws InterruptedException {
+    boolean write(QuorumSize quorumSize) throws InterruptedException {
         int key = randomAssignedKey();
         nextNode()
                 .store()
@@ -135,9 +124,9 @@ final class InProcessClient {
                                 keyspace.key(quorumSize, key),
                                 keyspace.value(),
                                 keyspace.context(quorumSize, key),
-                                kind == Quorum.Kind.SESSION ? null : quorumSize.n(),
+                                quorumSize.n(),
                                 new ReplicaCount.Exactly(quorumSize.required()),
-                                kind,
+                                Quorum.Kind.STRICT,
                                 TIMEOUT_NANOS),
                         outcome -> {
                             writeOutcome = outcome;
@@ -150,62 +139,5 @@ final class InProcessClient {
             return true;
         }
         return false;
-    }
-
-    /**
-     * Reads or writes a strong key, and returns whether a value was found or the write took effect.
-     */
-    boolean sendStrongRequest(boolean isWrite) throws InterruptedException {
-        Key key = keyspace.key(QuorumSize.MAJORITY_OF_THREE, random.nextInt(keyspace.size()));
-        nextNode()
-                .strongKeys()
-                .execute(
-                        new StrongRequest(
-                                key,
-                                isWrite ? keyspace.strongWrite() : StrongRequest.Read.READ,
-                                null,
-                                TIMEOUT_NANOS),
-                        this::onStrongOutcome);
-        responses.acquire();
-        return strongOutcome instanceof StrongOutcome.Found
-                || strongOutcome instanceof StrongOutcome.Changed;
-    }
-
-    /**
-     * Reads two strong keys in a snapshot, or writes them in a transaction. Returns whether that
-     * succeeded.
-     */
-    boolean sendMultiKeyRequest(boolean isWrite) throws InterruptedException {
-        int first = randomAssignedKey();
-        int second = randomAssignedKey();
-        second = second == first ? (first + 1) % keyspace.size() : second;
-        List<Key> keys =
-                List.of(
-                        keyspace.key(QuorumSize.MAJORITY_OF_THREE, first),
-                        keyspace.key(QuorumSize.MAJORITY_OF_THREE, second));
-        if (isWrite) {
-            List<TransactionRequest.Part> parts =
-                    keys.stream()
-                            .map(key ->
-                                    new TransactionRequest.Part(
-                                            key, Condition.Always.ALWAYS, keyspace.value()))
-                            .toList();
-            nextNode()
-                    .strongKeys()
-                    .transact(
-                            new TransactionRequest(
-                                    clientId + "-" + requestCounter, parts, null, TIMEOUT_NANOS),
-                            this::onStrongOutcome);
-        } else {
-            nextNode().strongKeys().snapshot(keys, TIMEOUT_NANOS, this::onStrongOutcome);
-        }
-        responses.acquire();
-        return strongOutcome instanceof TransactionOutcome.Committed
-                || strongOutcome instanceof SnapshotOutcome.Taken;
-    }
-
-    private void onStrongOutcome(Object outcome) {
-        strongOutcome = outcome;
-        responses.release();
     }
 }

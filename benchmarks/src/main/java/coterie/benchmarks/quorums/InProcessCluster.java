@@ -1,12 +1,8 @@
 package coterie.benchmarks.quorums;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.benchmarks.harness.TempDirectory;
-import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
-import coterie.replication.api.KeyValueStore;
 import coterie.ring.NodeId;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
@@ -14,9 +10,6 @@ import coterie.server.Server;
 import coterie.server.StartException;
 import coterie.telemetry.Logging;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -25,15 +18,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of real nodes in this process, with real sockets and with LMDB in a temporary
- * directory. Once it has started, its keys are loaded and the fault of its {@link ClusterSetup} is
- * in effect.
+ * directory. Once it has started, its keys are loaded.
  */
 final class InProcessCluster implements AutoCloseable {
 
     private static final int SHARED_CLUSTER_KEYS = 2048;
     private static final int ANY_PORT = 0;
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private static @Nullable InProcessCluster shared;
 
@@ -43,32 +33,33 @@ final class InProcessCluster implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(InProcessCluster::closeShared));
     }
 
-    private final ClusterSetup setup;
     private final TempDirectory directory;
     private final DelayScheduler scheduler = new DelayScheduler();
     private final NodeId lastNode;
     private final LatencyInjector latencyInjector;
     private final LocalCluster cluster;
-    private final CostKeyspace keyspace;
-    private volatile NodeCondition lastNodeCondition;
+    private final Keyspace keyspace;
+    private volatile Scenario scenario = Scenario.LOOPBACK;
 
-    private InProcessCluster(ClusterSetup setup, int keys, LinkObserver observer)
-            throws StartException, IOException {
-        this.setup = setup;
+    private InProcessCluster(int nodes, int keys) throws StartException, IOException {
+
         this.directory = TempDirectory.create();
-        this.keyspace = new CostKeyspace(keys);
-        this.lastNode = new NodeId("n" + setup.nodes());
-        this.lastNodeCondition = setup.lastNodeCondition();
-        this.latencyInjector = new LatencyInjector(scheduler, observer);
-        SettingSources sources =
-                new SettingSources().flag(Setting.STORAGE_DURABILITY, setup.durability());
+        this.keyspace = new Keyspace(keys);
+        this.lastNode = new NodeId("n" + nodes);
+
+        this.latencyInjector = new LatencyInjector(scheduler, lastNode);
+
         int cores = Runtime.getRuntime().availableProcessors();
         HostContext host =
                 new HostContext(cores, "benchmark", InProcessCluster::onInvariantViolation)
                         .with(latencyInjector);
         this.cluster =
                 new LocalCluster(
-                        setup.nodes(), ANY_PORT, directory.path(), Settings.from(sources), host);
+                        nodes,
+                        ANY_PORT,
+                        directory.path(),
+                        Settings.from(new SettingSources()),
+                        host);
     }
 
     /**
@@ -76,12 +67,10 @@ final class InProcessCluster implements AutoCloseable {
      *
      * @param quorumSizes the quorum sizes for which keys are loaded
      * @param keys the number of keys for each quorum size
-     * @param observer notified of the messages between nodes
      */
-    static InProcessCluster start(
-            ClusterSetup setup, List<QuorumSize> quorumSizes, int keys, LinkObserver observer)
+    static InProcessCluster start(int nodes, List<QuorumSize> quorumSizes, int keys)
             throws StartException, InterruptedException, IOException {
-        InProcessCluster started = new InProcessCluster(setup, keys, observer);
+        InProcessCluster started = new InProcessCluster(nodes, keys);
         try {
             started.start(quorumSizes);
             return started;
@@ -97,37 +86,32 @@ final class InProcessCluster implements AutoCloseable {
         for (QuorumSize quorumSize : quorumSizes) {
             keyspace.load(entryNodes(), quorumSize);
         }
-        if (setup.lastNodeCondition() == NodeCondition.DEAD) {
-            cluster.kill(lastNode);
-            awaitUnreachable(cluster, lastNode);
-        }
-        setNetwork(setup.linkLatency(), setup.lastNodeCondition());
     }
 
-    /** Replaces the delays that the cluster started with. It neither kills nor starts a node. */
-    void setNetwork(LatencyProfile links, NodeCondition condition) {
-        lastNodeCondition = condition;
-        latencyInjector.setDelays(links, condition == NodeCondition.SLOW ? lastNode : null);
+    /** Sets the delays of the messages that are sent from now on. */
+    void setScenario(Scenario newScenario) {
+        scenario = newScenario;
+        latencyInjector.setScenario(newScenario);
     }
 
     /**
-     * Returns the shared cluster, after replacing it if it has another setup. JMH creates new state
+     * Returns the shared cluster, after replacing it if it has another size. JMH creates new state
      * for each case, so cases can only share a cluster through a static field.
      *
      * @param settings the quorum settings for which a new cluster loads keys
      */
-    static synchronized InProcessCluster shared(ClusterSetup setup, List<QuorumSetting> settings)
+    static synchronized InProcessCluster shared(int nodes, List<QuorumSetting> settings)
             throws StartException, InterruptedException, IOException {
-        if (shared == null || !shared.setup.equals(setup)) {
+        if (shared == null || shared.cluster.nodes().size() != nodes) {
             closeShared();
             List<QuorumSize> quorumSizes =
                     settings.stream()
-                            .filter(setting -> setting.n() <= setup.nodes())
+                            .filter(setting -> setting.n() <= nodes)
                             .flatMap(setting ->
                                     Stream.of(setting.readQuorum(), setting.writeQuorum()))
                             .distinct()
                             .toList();
-            shared = start(setup, quorumSizes, SHARED_CLUSTER_KEYS, LinkObserver.NONE);
+            shared = start(nodes, quorumSizes, SHARED_CLUSTER_KEYS);
         }
         return shared;
     }
@@ -145,13 +129,12 @@ final class InProcessCluster implements AutoCloseable {
         Runtime.getRuntime().halt(1);
     }
 
-    /** Returns the nodes that clients send requests to: all except a dead or slow one. */
+    /** Returns the nodes that clients send requests to: all except a slow one. */
     List<Server> entryNodes() {
         List<Server> nodes = new ArrayList<>();
         for (NodeId id : cluster.nodes()) {
             Server server = cluster.runningServer(id);
-            if (server != null
-                    && (lastNodeCondition == NodeCondition.QUIET || !id.equals(lastNode))) {
+            if (server != null && (scenario != Scenario.SLOW_REPLICA || !id.equals(lastNode))) {
                 nodes.add(server);
             }
         }
@@ -166,47 +149,8 @@ final class InProcessCluster implements AutoCloseable {
                 .toList();
     }
 
-    /** Waits until every other node shows the dead one as unreachable. */
-    private static void awaitUnreachable(LocalCluster cluster, NodeId dead)
-            throws InterruptedException, IOException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        for (NodeId id : cluster.nodes()) {
-            Server server = cluster.runningServer(id);
-            while (server != null && isReachable(server, dead)) {
-                if (System.nanoTime() - deadline > 0) {
-                    throw new IOException(
-                            "timed out waiting for " + dead + " to be marked unreachable");
-                }
-                Thread.sleep(50);
-            }
-        }
-    }
-
-    private static boolean isReachable(Server server, NodeId member) throws IOException {
-        JsonNode clusterStatus;
-        try (InputStream response = URI.create(server.url() + "/v1/cluster").toURL().openStream()) {
-            clusterStatus = JSON.readTree(response);
-        }
-        for (JsonNode entry : clusterStatus.path("members")) {
-            if (entry.path("id").asText().equals(member.value())) {
-                return entry.path("reachable").asBoolean();
-            }
-        }
-        throw new IOException(server.url() + " does not list the member " + member);
-    }
-
-    ClusterSetup setup() {
-        return setup;
-    }
-
-    CostKeyspace keyspace() {
+    Keyspace keyspace() {
         return keyspace;
-    }
-
-    /** Returns a node's key-value API, or null if the node is not running. */
-    @Nullable KeyValueStore storeOf(NodeId node) {
-        Server server = cluster.runningServer(node);
-        return server == null ? null : server.store();
     }
 
     /** Kills the nodes instead of shutting them down, because their data is discarded. */

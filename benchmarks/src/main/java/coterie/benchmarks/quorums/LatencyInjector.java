@@ -1,7 +1,6 @@
 package coterie.benchmarks.quorums;
 
 import coterie.replication.shard.Environment;
-import coterie.replication.shard.PeerListener;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
@@ -11,40 +10,42 @@ import coterie.server.TransportInterceptor;
 import coterie.storage.Mailbox;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Adds latency to the links between nodes. Each message of a read or write gets its own delay, so
  * messages are reordered as they are over several connections. Gossip, leases and repair are not
  * delayed, because the aim is to measure requests and not to trigger failure detection.
  *
- * <p>Nothing is delayed before {@link #setDelays}.
+ * <p>Nothing is delayed before {@link #setScenario}.
  */
 final class LatencyInjector implements TransportInterceptor {
 
-    private record Delays(
-            DelayDistribution writes, DelayDistribution others, @Nullable NodeId slowNode) {}
+    /**
+     * The one-way latency at LinkedIn with solid-state disks (LNKD-SSD), from table 3 in Bailis,
+     * Venkataraman, Franklin, Hellerstein and Stoica, "Probabilistically Bounded Staleness for
+     * Practical Partial Quorums" (PVLDB 5(8), 2012). It already includes disk time, and the real
+     * syncs here add to it.
+     */
+    private static final ParetoExponentialDelay LINK_DELAY =
+            new ParetoExponentialDelay(.9122, .235, 10, 1.66);
+
+    /** The extra delay of messages to a slow node. */
+    private static final long SLOW_NANOS = 10_000_000;
 
     private final DelayScheduler scheduler;
-    private final LinkObserver observer;
-    private volatile @Nullable Delays delays;
+    private final NodeId slowNode;
+    private volatile Scenario scenario = Scenario.LOOPBACK;
 
     /**
-     * @param observer notified when a message is sent or received
+     * @param slowNode the node that is slow in {@link Scenario#SLOW_REPLICA}
      */
-    LatencyInjector(DelayScheduler scheduler, LinkObserver observer) {
+    LatencyInjector(DelayScheduler scheduler, NodeId slowNode) {
         this.scheduler = scheduler;
-        this.observer = observer;
+        this.slowNode = slowNode;
     }
 
-    /**
-     * Sets the delays of the messages that are sent from now on.
-     *
-     * @param slowNode the node whose incoming messages are delayed by an extra {@link
-     *     NodeCondition#SLOW_NANOS}, or null
-     */
-    void setDelays(LatencyProfile links, @Nullable NodeId slowNode) {
-        delays = new Delays(links.writeDelays(), links.otherDelays(), slowNode);
+    void setScenario(Scenario newScenario) {
+        scenario = newScenario;
     }
 
     @Override
@@ -52,41 +53,28 @@ final class LatencyInjector implements TransportInterceptor {
         return new DelayingEnvironment(self, transport, mailbox);
     }
 
-    @Override
-    public PeerListener wrapIncoming(NodeId self, PeerListener listener) {
-        return observer.wrapListener(self, listener);
-    }
-
     private long delayNanos(NodeId to, Message message, RandomGenerator random) {
-        Delays current = delays;
-        if (current == null) {
+        Scenario current = scenario;
+        if (current == Scenario.LOOPBACK || !isPartOfReadOrWrite(message)) {
             return 0;
         }
-        DelayDistribution delay = distributionFor(message, current);
-        if (delay == null) {
-            return 0;
-        }
-        return delay.nextNanos(random)
-                + (to.equals(current.slowNode()) ? NodeCondition.SLOW_NANOS : 0);
+        boolean isSlow = current == Scenario.SLOW_REPLICA && to.equals(slowNode);
+        return LINK_DELAY.nextNanos(random) + (isSlow ? SLOW_NANOS : 0);
     }
 
-    /**
-     * Returns the delay distribution for a message, or null if it is not part of a read or write.
-     */
-    private static @Nullable DelayDistribution distributionFor(Message message, Delays delays) {
+    private static boolean isPartOfReadOrWrite(Message message) {
         return switch (message) {
             case WriteRequest.Replicate _,
                     WriteRequest.ReplicateDelta _,
                     WriteRequest.ReplicatePatch _,
-                    WriteRequest.ForwardWrite _ ->
-                    delays.writes();
-            case PeerRequest.Read _,
+                    WriteRequest.ForwardWrite _,
+                    PeerRequest.Read _,
                     PeerReply.ReadReply _,
                     PeerReply.Stored _,
                     PeerReply.ForwardReply _,
                     PeerReply.Refused _ ->
-                    delays.others();
-            default -> null;
+                    true;
+            default -> false;
         };
     }
 
@@ -108,7 +96,7 @@ final class LatencyInjector implements TransportInterceptor {
                 transport.send(to, message);
                 return;
             }
-            observer.onSend(self, to, message);
+
             long nanos = delayNanos(to, message, random);
             if (nanos == 0) {
                 transport.send(to, message);

@@ -1,7 +1,6 @@
 package coterie.benchmarks.quorums;
 
 import coterie.benchmarks.harness.ForkFlags;
-import coterie.replication.api.Quorum;
 import coterie.server.StartException;
 import java.io.IOException;
 import java.util.List;
@@ -112,9 +111,8 @@ public class QuorumBenchmark {
         int n = currentCase().setting().n();
         InProcessCluster cluster =
                 InProcessCluster.shared(
-                        new ClusterSetup(n, LatencyProfile.NONE, NodeCondition.QUIET, true),
-                        settings.stream().filter(setting -> setting.n() == n).toList());
-        currentCase().scenario().applyTo(cluster);
+                        n, settings.stream().filter(setting -> setting.n() == n).toList());
+        cluster.setScenario(currentCase().scenario());
         client = new InProcessClient(cluster, thread.getThreadIndex(), thread.getThreadCount());
     }
 
@@ -127,12 +125,8 @@ public class QuorumBenchmark {
     public void requests(Counters counters, ThreadParams thread) throws InterruptedException {
         QuorumSetting setting = currentCase().setting();
         switch (currentCase().workload()) {
-            case READ ->
-                    recordOutcome(
-                            client().read(setting.readQuorum(), Quorum.Kind.STRICT), counters);
-            case WRITE ->
-                    recordOutcome(
-                            client().write(setting.writeQuorum(), Quorum.Kind.STRICT), counters);
+            case READ -> recordOutcome(client().read(setting.readQuorum()), counters);
+            case WRITE -> recordOutcome(client().write(setting.writeQuorum()), counters);
             case PACED -> {
                 awaitTimeSlot(thread);
                 timeReadAndWrite(setting, counters);
@@ -143,11 +137,11 @@ public class QuorumBenchmark {
     private void timeReadAndWrite(QuorumSetting setting, Counters counters)
             throws InterruptedException {
         long start = System.nanoTime();
-        if (recordOutcome(client().read(setting.readQuorum(), Quorum.Kind.STRICT), counters)) {
+        if (recordOutcome(client().read(setting.readQuorum()), counters)) {
             LatencyProfiler.record(LatencyProfiler.READ, System.nanoTime() - start);
         }
         start = System.nanoTime();
-        if (!recordOutcome(client().write(setting.writeQuorum(), Quorum.Kind.STRICT), counters)) {
+        if (!recordOutcome(client().write(setting.writeQuorum()), counters)) {
             return;
         }
         LatencyProfiler.record(LatencyProfiler.WRITE, System.nanoTime() - start);

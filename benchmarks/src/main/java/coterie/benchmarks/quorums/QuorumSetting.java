@@ -12,19 +12,6 @@ import java.util.stream.Stream;
  */
 record QuorumSetting(int n, int r, int w) {
 
-    /** The settings that {@code bench prices} measures. */
-    static final List<QuorumSetting> COST_TABLE_SETTINGS =
-            List.of(
-                    new QuorumSetting(1, 1, 1),
-                    new QuorumSetting(3, 1, 1),
-                    new QuorumSetting(3, 2, 1),
-                    new QuorumSetting(3, 1, 2),
-                    new QuorumSetting(3, 2, 2),
-                    new QuorumSetting(3, 3, 1),
-                    new QuorumSetting(3, 1, 3),
-                    new QuorumSetting(3, 3, 3),
-                    new QuorumSetting(5, 3, 3));
-
     /** The settings that {@code bench quorums} compares by default. */
     static final List<QuorumSetting> COMPARISON_SETTINGS =
             Stream.of(
@@ -58,11 +45,6 @@ record QuorumSetting(int n, int r, int w) {
     /** Whether every read quorum intersects every write quorum: W+R&gt;N. */
     boolean quorumsOverlap() {
         return w + r > n;
-    }
-
-    /** Whether this setting is measured on a cluster of this size, which is N but at least 3. */
-    boolean isMeasuredOn(int nodes) {
-        return Math.max(3, n) == nodes;
     }
 
     @Override

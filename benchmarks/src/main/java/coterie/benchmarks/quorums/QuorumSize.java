@@ -10,22 +10,11 @@ package coterie.benchmarks.quorums;
  */
 record QuorumSize(int n, int required) {
 
-    /** The quorum of strong keys and of sessions. */
-    static final QuorumSize MAJORITY_OF_THREE = new QuorumSize(3, 2);
-
     QuorumSize {
         if (required < 1 || required > n) {
             throw new IllegalArgumentException(
                     "required responses must be from 1 to " + n + ", not " + required);
         }
-    }
-
-    /** Parses the format of {@link #toString}, such as {@code 3/2}. */
-    static QuorumSize parse(String text) {
-        int slash = text.indexOf('/');
-        return new QuorumSize(
-                Integer.parseInt(text.substring(0, slash)),
-                Integer.parseInt(text.substring(slash + 1)));
     }
 
     @Override

@@ -5,18 +5,14 @@ import java.util.stream.Stream;
 
 /** The network conditions under which quorum settings are compared. */
 public enum Scenario {
-    LOOPBACK("Loopback", LatencyProfile.NONE, NodeCondition.QUIET),
-    LINK_DELAYS("Link delays", LatencyProfile.LNKD_SSD, NodeCondition.QUIET),
-    SLOW_REPLICA("Link delays and one slow replica", LatencyProfile.LNKD_SSD, NodeCondition.SLOW);
+    LOOPBACK("Loopback"),
+    LINK_DELAYS("Link delays"),
+    SLOW_REPLICA("Link delays and one slow replica");
 
     private final String title;
-    private final LatencyProfile links;
-    private final NodeCondition lastNodeCondition;
 
-    Scenario(String title, LatencyProfile links, NodeCondition lastNodeCondition) {
+    Scenario(String title) {
         this.title = title;
-        this.links = links;
-        this.lastNodeCondition = lastNodeCondition;
     }
 
     String title() {
@@ -38,9 +34,5 @@ public enum Scenario {
                         + label
                         + "' is not one of "
                         + Stream.of(values()).map(Scenario::label).toList());
-    }
-
-    void applyTo(InProcessCluster cluster) {
-        cluster.setNetwork(links, lastNodeCondition);
     }
 }

@@ -1,9 +1,8 @@
 /**
- * Measures what each choice of N, R and W costs: {@code ./coterie bench quorums}, {@code prices}
- * and {@code staleness}.
+ * Measures what each choice of N, R and W costs: {@code ./coterie bench quorums}.
  *
- * <p>Read {@link coterie.benchmarks.quorums.QuorumBenchmark} first. All three commands run an
- * {@link coterie.benchmarks.quorums.InProcessCluster}, to whose links {@link
+ * <p>Read {@link coterie.benchmarks.quorums.QuorumBenchmark} first. It runs an {@link
+ * coterie.benchmarks.quorums.InProcessCluster}, to whose links {@link
  * coterie.benchmarks.quorums.LatencyInjector} adds latency.
  *
  * <p>This package must not depend on a node's internals. It supplies the links, sends requests as a

@@ -17,53 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 class EndToEndCommandTest {
     private final CommandRunner command = new CommandRunner(EndToEndCommand::new);
 
-    @Test
-    @Tag("long")
-    @Tag("tools")
-    void rateCurveAndOverloadProduceTablesAndCharts(@TempDir Path directory) throws IOException {
-        int status =
-                command.run(
-                        "--launcher=" + String.join(",", ClassPathLauncher.command()),
-                        "--tiny",
-                        "--only=curve,overload",
-                        "--output=" + directory);
-        assertThat(status).as(command.err()).isZero();
-        assertThat(command.out())
-                .contains("peak: ", "| closed loop, 64 clients | ", "| 100 % of the peak | ")
-                .contains("goodput while overloaded", "| second 1 | ");
-        assertThat(directory.resolve("outside-curve.svg")).isNotEmptyFile();
-        assertThat(directory.resolve("outside-overload-uniform.svg")).isNotEmptyFile();
-        assertThat(Files.readString(directory.resolve("outside.md")))
-                .contains("(outside-curve.svg)");
-        List<String> lines = Files.readAllLines(directory.resolve("outside.csv"));
-        int columns = lines.getFirst().split(",", -1).length;
-        assertThat(lines)
-                .anyMatch(line -> line.startsWith("overload-zipfian,\"second 2\","))
-                .allMatch(line -> countFields(line) == columns);
-    }
-
-    @Test
-    @Tag("long")
-    @Tag("tools")
-    void warmUpAndWriteCostsAreMeasured() {
-        int status =
-                command.run(
-                        "--launcher=" + String.join(",", ClassPathLauncher.command()),
-                        "--tiny",
-                        "--only=warmup,writes,maps,batches,dynamodb");
-
-        assertThat(status).as(command.err()).isZero();
-        assertThat(command.out())
-                .contains(
-                        "| first period | ",
-                        "| siblings | ",
-                        "| feed | ",
-                        "| batches of reads | ",
-                        "| adds to a set of 10000 | ",
-                        "| Query of 100 | ",
-                        "| ADD to one item | ");
-    }
-
     @Tag("long")
     @Tag("processes")
     @Test
@@ -77,27 +30,12 @@ class EndToEndCommandTest {
                 .contains("| heap of 256 MiB | ");
     }
 
-    @Tag("long")
-    @Tag("processes")
-    @Tag("regions")
-    @Test
-    void regionsAreMeasured() {
-        String launcher = String.join(",", ClassPathLauncher.command());
-        int status = command.run("--launcher=" + launcher, "--tiny", "--only=regions");
-
-        assertThat(status).isZero();
-        assertThat(command.out())
-                .contains("| local, 80ms ")
-                .containsPattern("isolation, [1-9][\\d,]* hints were delivered");
-    }
-
     @Test
     @Tag("long")
     @Tag("tools")
     void dataBeyondMemoryIsMeasured() {
         String launcher = String.join(",", ClassPathLauncher.command());
-        int status =
-                command.run("--launcher=" + launcher, "--tiny", "--single-node", "--only=keys");
+        int status = command.run("--launcher=" + launcher, "--tiny", "--only=keys");
 
         assertThat(status).as(command.err()).isZero();
         assumeThat(command.out())
@@ -107,30 +45,6 @@ class EndToEndCommandTest {
                 .contains("| instant reads | reads of 1 ms |", "| Backup | ", "| New keys | ")
                 .containsPattern("\\| Growth for each overwrite during a backup \\| [\\d.]+ kB")
                 .containsPattern("\\| Refill \\| [1-9][\\d,]* keys/s");
-    }
-
-    @Test
-    @Tag("long")
-    @Tag("tools")
-    void backupsAreMeasured() {
-        String launcher = String.join(",", ClassPathLauncher.command());
-        int status = command.run("--launcher=" + launcher, "--tiny", "--only=pause,backup");
-        assertThat(status).as(command.err()).isZero();
-        assertThat(command.out())
-                .containsPattern("the pause took \\d+ ms")
-                .containsPattern("1,000 keys: backup-all [\\d.]+ s and [1-9]\\d* MiB");
-    }
-
-    @Tag("long")
-    @Tag("processes")
-    @Test
-    void recoveryIsMeasured() {
-        String launcher = String.join(",", ClassPathLauncher.command());
-        int status = command.run("--launcher=" + launcher, "--tiny", "--only=absence,recovery");
-        assertThat(status).as(command.err()).isZero();
-        assertThat(command.out())
-                .containsPattern("[1-9][\\d,]* hints were delivered")
-                .contains("| catching up | ", "refill: ", "file copy: ", "after compaction");
     }
 
     @Tag("long")
@@ -151,46 +65,47 @@ class EndToEndCommandTest {
     @Tag("long")
     @Tag("processes")
     @Test
-    void sickNodeEventsProduceATableAndAChart(@TempDir Path directory) {
+    void sickNodeEventsProduceATableAndCsv(@TempDir Path directory) throws IOException {
         int status =
                 command.run(
                         "--launcher=" + String.join(",", ClassPathLauncher.command()),
                         "--tiny",
                         "--only=sick",
                         "--systems=coterie,java-client",
-                        "--events=failing-disk,leave",
+                        "--events=failing-disk,restart",
                         "--event-seconds=1",
                         "--rate=50",
                         "--output=" + directory);
 
         assertThat(status).as(command.err()).isZero();
         assertThat(command.out())
-                .contains("| Java client, all nodes |", "| failing-disk | ", "| leave | ")
-                .doesNotContain("| join | ");
-        assertThat(directory.resolve("outside-sick.svg")).isNotEmptyFile();
+                .contains("| Java client, all nodes |", "| failing-disk | ", "| restart | ")
+                .doesNotContain("| crash | ");
+        List<String> lines = Files.readAllLines(directory.resolve("outside.csv"));
+        int columns = lines.getFirst().split(",", -1).length;
+        assertThat(lines)
+                .anyMatch(line -> line.startsWith("sick,\"restart, "))
+                .allMatch(line -> countFields(line) == columns);
     }
 
     @Test
     void invalidSickNodeOptionsAreUsageErrors() {
         assertThat(command.run("--only=sick", "--event-seconds=0")).isEqualTo(2);
         assertThat(command.run("--only=sick", "--rate=9")).isEqualTo(2);
-        assertThat(command.run("--only=sick", "--systems=etcd-leader", "--events=join"))
-                .isEqualTo(2);
-        assertThat(command.err())
-                .contains("from 1 to 600, not 0", "[join] are measured only for Coterie");
+        assertThat(command.err()).contains("from 1 to 600, not 0", "from 10 to 2000, not 9");
     }
 
     @Test
     void invalidOptionsAreUsageErrors() {
-        assertThat(command.run("--keys=1,2,3")).isEqualTo(2);
+        assertThat(command.run("--seconds=0")).isEqualTo(2);
         assertThat(command.run("--only=mood")).isEqualTo(2);
-        assertThat(command.run("--only=dynamodb", "--items=150")).isEqualTo(2);
-        assertThat(command.err()).contains("--keys takes two numbers, not 3", "mood");
+
+        assertThat(command.err()).contains("--seconds must be from 1 to 300, not 0", "mood");
     }
 
     @Test
     void aClusterThatDoesNotStartIsReported() {
-        assertThat(command.run("--launcher=false", "--tiny", "--only=sizes")).isEqualTo(1);
+        assertThat(command.run("--launcher=false", "--tiny", "--only=memory")).isEqualTo(1);
         assertThat(command.err()).contains("node n1 exited with status 1");
     }
 

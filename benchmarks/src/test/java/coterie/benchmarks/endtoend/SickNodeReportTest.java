@@ -23,14 +23,13 @@ class SickNodeReportTest {
         record(stats, 504, 7_000);
         List<Sample> samples =
                 List.of(
-                        new Sample(NodeEvent.JOIN, SickSystem.COTERIE, ALL_NODES, 1, stats),
-                        new Sample(NodeEvent.CRASH, SickSystem.ETCD_LEADER, ALL_NODES, 1, stats));
+                        new Sample(NodeEvent.FROZEN, SickSystem.COTERIE, ALL_NODES, 1, stats),
+                        new Sample(NodeEvent.CRASH, SickSystem.JAVA_CLIENT, ALL_NODES, 1, stats));
 
-        ExperimentResult result = new SickNodeReport(samples).result("title", List.of());
+        ExperimentResult result = new SickNodeReport(samples).result("title");
 
         assertThat(result.table().orElseThrow())
-                .contains("| join | 2 + 1 of 5 | – |", "| crash | – | 2 + 1 of 5 |");
-        assertThat(result.chart().orElseThrow().svg()).contains(">60<");
+                .contains("| frozen | 2 + 1 of 5 | – |", "| crash | – | 2 + 1 of 5 |");
     }
 
     @Test
@@ -40,9 +39,9 @@ class SickNodeReportTest {
         SickNodeReport report = new SickNodeReport(List.of(calm));
 
         record(stats, 200, 1);
-        assertThat(report.result("title", List.of()).notes()).hasSize(1);
+        assertThat(report.result("title").notes()).hasSize(1);
         record(stats, 200, 301);
-        assertThat(report.result("title", List.of()).notes().getLast()).endsWith("lower --rate");
+        assertThat(report.result("title").notes().getLast()).endsWith("lower --rate");
     }
 
     private static void record(OperationStats stats, int status, long millis) {

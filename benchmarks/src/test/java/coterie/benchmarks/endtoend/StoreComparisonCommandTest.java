@@ -40,17 +40,14 @@ class StoreComparisonCommandTest {
         assertThat(Files.readString(directory.resolve("peers.md")))
                 .contains(
                         "Cassandra: not installed (`mvn ",
-                        "times the bare server",
                         "50% reads at 1,000 requests a second",
                         "Coterie, p99.9 of all requests: ",
-                        "| Coterie, siblings kept | ",
-                        "| Coterie, batches | ",
+                        "| Coterie, default settings | ",
                         "| Coterie, overwrites | ",
                         "| Coterie, strong keys | ")
-                .containsAnyOf("times etcd", "etcd: not installed")
-                .containsAnyOf("times Redis", "Redis: not installed");
+                .containsAnyOf("times etcd", "etcd: not installed");
         assertThat(Files.readAllLines(directory.resolve("peers.csv")))
-                .filteredOn(line -> line.matches("(mixed,|writes,|strong-|batches,).*"))
+                .filteredOn(line -> line.matches("(mixed|writes|reads),.*"))
                 .as("no request fails, and each read finds its value")
                 .anyMatch(line -> line.startsWith("mixed,\"Coterie, strong keys\","))
                 .allMatch(line -> line.endsWith(",\"\""));

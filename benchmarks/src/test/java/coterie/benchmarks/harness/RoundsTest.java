@@ -18,12 +18,12 @@ class RoundsTest {
     @Test
     void disturbedRoundsAreRepeatedUntilThePatienceIsUsedUp() throws Exception {
         assertThat(rounds.measure("a", disturbedBy(30, 5))).isEqualTo(5);
-        assertThat(rounds.measureOnce("b", disturbedBy(50))).isEqualTo(50);
+
         assertThat(rounds.measure("c", disturbedBy(30, 10, 20))).isEqualTo(10);
         assertThat(rounds.measure("d", disturbedBy(40))).isEqualTo(40);
 
         assertThat(notes())
-                .contains("4 kept, 3 discarded", "c: kept although the host stole 10%")
+                .contains("3 kept, 3 discarded", "c: kept although the host stole 10%")
                 .doesNotContain("- a:");
     }
 

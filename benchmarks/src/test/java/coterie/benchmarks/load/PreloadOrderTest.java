@@ -20,7 +20,7 @@ class PreloadOrderTest {
     @Test
     void everyKeyAppearsExactlyOnce() {
         PreloadOrder order = new PreloadOrder("b", KEYS, 64);
-        assertThat(IntStream.range(0, order.keys()).map(order::keyAt).sorted())
+        assertThat(IntStream.range(0, KEYS).map(order::keyAt).sorted())
                 .containsExactlyElementsOf(IntStream.range(0, KEYS).boxed().toList());
     }
 
@@ -32,7 +32,7 @@ class PreloadOrderTest {
             int group = 0;
             Map<Integer, Long> lastHashByPartition = new HashMap<>();
             for (int position = 0; position < KEYS; position++) {
-                long hash = LoadGenerator.key("b", order.keyAt(position)).hash();
+                long hash = RequestEncoder.key("b", order.keyAt(position)).hash();
                 int partition = partitioner.of(hash).value();
                 assertThat(partition / 4).isGreaterThanOrEqualTo(group);
                 group = partition / 4;

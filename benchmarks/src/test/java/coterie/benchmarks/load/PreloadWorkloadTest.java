@@ -14,8 +14,7 @@ class PreloadWorkloadTest {
             new ServerResponse(503, 60, null, "quorum-not-met");
 
     private final @Nullable String[] contexts = new @Nullable String[2];
-    private final PreloadWorkload preload =
-            PreloadWorkload.ofValues(contexts, 4, false, key -> key);
+    private final PreloadWorkload preload = new PreloadWorkload(contexts, 4, false, key -> key);
     private final Workload client = preload.forClient();
 
     @Test
@@ -63,8 +62,7 @@ class PreloadWorkloadTest {
 
     @Test
     void keyInEmptyBucketIsReadOnlyAfterFailedWrite() {
-        Workload emptyBucketClient =
-                PreloadWorkload.ofValues(contexts, 4, true, key -> key).forClient();
+        Workload emptyBucketClient = new PreloadWorkload(contexts, 4, true, key -> key).forClient();
         assertThat(emptyBucketClient.next()).isEqualTo(ClientOperation.write(0, null));
         emptyBucketClient.onResponse(ClientOperation.write(0, null), FAILED);
         assertThat(emptyBucketClient.next()).isEqualTo(ClientOperation.read(0));

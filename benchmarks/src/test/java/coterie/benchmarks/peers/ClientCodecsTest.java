@@ -39,15 +39,6 @@ class ClientCodecsTest {
     }
 
     @Test
-    void redisWriteSucceedsOnlyWhenReplicaAcknowledges() throws IOException {
-        RespClientCodec redis = new RespClientCodec(VALUES);
-        assertDecodedStatus(redis, READ, "$100\r\n" + VALUE + "\r\n", 200);
-        assertDecodedStatus(redis, READ, "$-1\r\n", 404);
-        assertDecodedStatus(redis, WRITE, "+OK\r\n:2\r\n", 204);
-        assertDecodedStatus(redis, WRITE, "+OK\r\n:0\r\n", 503);
-    }
-
-    @Test
     void etcdRequestFailsWhenTrailersArriveWithoutMessage() throws IOException {
         GrpcClientCodec etcd = new GrpcClientCodec(VALUES);
         String trailers = "\0\0\0\1\5\0\0\0\1";

@@ -21,26 +21,22 @@ class InProcessClientTest {
     private static final int WRITES = 12;
 
     @Test
-    void failedWritesLeaveNoSiblingsOnKeysOfOtherQuorumSizes() throws Exception {
-        ClusterSetup setup = new ClusterSetup(3, LatencyProfile.NONE, NodeCondition.DEAD, false);
+    void writesLeaveNoSiblingsAndAReadThatMissesOneIsStale() throws Exception {
         try (InProcessCluster cluster =
-                InProcessCluster.start(
-                        setup, List.of(TWO_OF_THREE, THREE_OF_THREE), 1, LinkObserver.NONE)) {
+                InProcessCluster.start(3, List.of(TWO_OF_THREE, THREE_OF_THREE), 1)) {
             InProcessClient client = new InProcessClient(cluster, 0, 1);
             for (int i = 0; i < WRITES; i++) {
-                assertThat(client.write(THREE_OF_THREE, Quorum.Kind.SLOPPY)).isFalse();
-                assertThat(client.write(TWO_OF_THREE, Quorum.Kind.SLOPPY)).isTrue();
+                assertThat(client.write(TWO_OF_THREE)).isTrue();
             }
-            assertThat(siblingCount(cluster, THREE_OF_THREE)).isGreaterThan(1);
             assertThat(siblingCount(cluster, TWO_OF_THREE)).isOne();
-
             QuorumSetting majority = new QuorumSetting(3, 2, 2);
             assertThat(client.readBack(majority)).isEqualTo(Freshness.FRESH);
-            assertThat(client.readBack(new QuorumSetting(3, 3, 2))).isEqualTo(Freshness.FAILED);
 
             // Use another key's newer context to simulate a write
             // that the replicas have not received.
-            assertThat(client.write(THREE_OF_THREE, Quorum.Kind.SLOPPY)).isFalse();
+            for (int i = 0; i < 2 * WRITES; i++) {
+                assertThat(client.write(THREE_OF_THREE)).isTrue();
+            }
             cluster.keyspace()
                     .setContext(
                             TWO_OF_THREE, 0, read(cluster, THREE_OF_THREE).siblings().context());

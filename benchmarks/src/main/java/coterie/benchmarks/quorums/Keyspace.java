@@ -1,12 +1,9 @@
 package coterie.benchmarks.quorums;
 
-import coterie.replication.api.Failure;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
-import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.server.Server;
 import coterie.storage.version.CausalContext;
@@ -26,11 +23,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 /**
  * The keys of a measured cluster, with the clients' latest context for each. Every write supersedes
  * the stored value, so siblings do not accumulate as long as a key has one writer at a time and
- * writes are acknowledged. A failed write, as with W = 3 and one of three nodes dead, may still be
- * stored and leave a sibling. Each {@link QuorumSize} therefore has its own set of keys, and all
- * sets have the same size.
+ * writes are acknowledged. A failed write may still be stored and leave a sibling. Each {@link
+ * QuorumSize} therefore has its own set of keys, and all sets have the same size.
  */
-final class CostKeyspace {
+final class Keyspace {
 
     static final int VALUE_BYTES = 1024;
 
@@ -46,7 +42,7 @@ final class CostKeyspace {
     /**
      * @param keys the number of keys for each quorum size, at least 1
      */
-    CostKeyspace(int keys) {
+    Keyspace(int keys) {
         this.keys = keys;
         byte[] bytes = new byte[VALUE_BYTES];
         new SplittableRandom(1).nextBytes(bytes);
@@ -60,11 +56,6 @@ final class CostKeyspace {
     /** The value that clients write. */
     Value value() {
         return value;
-    }
-
-    /** An unconditional write of {@link #value} to a strong key. */
-    StrongRequest.Change strongWrite() {
-        return new StrongRequest.Change(Condition.Always.ALWAYS, value);
     }
 
     Key key(QuorumSize quorumSize, int index) {
@@ -122,18 +113,6 @@ final class CostKeyspace {
                                 }
                                 permits.release();
                             });
-            if (quorumSize.equals(QuorumSize.MAJORITY_OF_THREE)) {
-                permits.acquire();
-                entryNodes
-                        .getFirst()
-                        .strongKeys()
-                        .execute(
-                                new StrongRequest(key, strongWrite(), null, TIMEOUT_NANOS),
-                                outcome -> {
-                                    failed.addAndGet(outcome instanceof Failure ? 1 : 0);
-                                    permits.release();
-                                });
-            }
         }
         permits.acquire(MAX_CONCURRENT_WRITES);
         if (failed.get() > 0) {

@@ -1,0 +1,26 @@
+package coterie.benchmarks.endtoend;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.util.List;
+
+/** Runs another program to its end. */
+final class ExternalCommand {
+    private ExternalCommand() {}
+
+    /**
+     * @throws IOException with the program's output, if it fails
+     */
+    static void run(List<String> command) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        try {
+            String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+            if (process.waitFor() != 0) {
+                throw new IOException(String.join(" ", command) + ": " + output);
+            }
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+}
