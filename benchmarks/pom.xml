@@ -12,6 +12,37 @@
     <name>Coterie benchmarks</name>
     <description>Micro-benchmarks, end-to-end load, long simulations; and the tests that see every module</description>
 
+    <dependencyManagement>
+        <dependencies>
+            <dependency>
+                <!-- The version that jetcd asks for, in place of the one in Vert.x's list. -->
+                <groupId>io.vertx</groupId>
+                <artifactId>vertx-grpc</artifactId>
+                <version>5.1.2</version>
+            </dependency>
+            <dependency>
+                <!-- jetcd's version. vertx-grpc names an older one. -->
+                <groupId>io.grpc</groupId>
+                <artifactId>grpc-bom</artifactId>
+                <version>1.82.0</version>
+                <type>pom</type>
+                <scope>import</scope>
+            </dependency>
+            <dependency>
+                <!-- jetcd's version. Vert.x names an older one. -->
+                <groupId>com.google.guava</groupId>
+                <artifactId>guava</artifactId>
+                <version>33.6.0-jre</version>
+            </dependency>
+            <dependency>
+                <!-- The AWS SDK's version. Cassandra's driver names an older one. -->
+                <groupId>org.reactivestreams</groupId>
+                <artifactId>reactive-streams</artifactId>
+                <version>1.0.4</version>
+            </dependency>
+        </dependencies>
+    </dependencyManagement>
+
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -60,6 +91,24 @@
         <dependency>
             <groupId>org.openjdk.jmh</groupId>
             <artifactId>jmh-core</artifactId>
+        </dependency>
+        <!-- The drivers of the stores with which Coterie is compared. No other module depends on them. -->
+        <dependency>
+            <groupId>io.etcd</groupId>
+            <artifactId>jetcd-core</artifactId>
+            <version>0.8.7</version>
+        </dependency>
+        <dependency>
+            <groupId>org.apache.cassandra</groupId>
+            <artifactId>java-driver-core</artifactId>
+            <version>4.19.4</version>
+            <exclusions>
+                <!-- Optional, for a native clock. It needs another version of JNR than LMDB does. -->
+                <exclusion>
+                    <groupId>com.github.jnr</groupId>
+                    <artifactId>jnr-posix</artifactId>
+                </exclusion>
+            </exclusions>
         </dependency>
         <dependency>
             <groupId>com.tngtech.archunit</groupId>

@@ -28,7 +28,9 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         description = {
             "Compares Coterie with etcd and Cassandra, if they are installed.",
-            "It starts three nodes of each on loopback, warms them up, and measures them in interleaved runs."
+            "It starts three nodes of each on loopback, warms them up, and measures them in interleaved runs.",
+            "The other stores' Java drivers take more CPU time than the load generator's HTTP"
+                    + " client. Where that limits their throughput, compare 'server µs'."
         },
         footer = "coterie bench peers --short")
 public final class StoreComparisonCommand extends BenchmarkCommand {
@@ -80,7 +82,7 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
                     new ArrayList<>(
                             List.of(
                                     format(
-                                            "three nodes of each; 64 clients with a connection each; "
+                                            "three nodes of each; 64 clients; "
                                                     + "%,d %s keys of 1 KiB",
                                             testbed.size().keys(), testbed.distribution()),
                                     "Coterie: defaults, R = W = 2, `strict`, last-write-wins, at any node"));

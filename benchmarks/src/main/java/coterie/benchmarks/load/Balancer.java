@@ -32,8 +32,7 @@ public final class Balancer implements AutoCloseable {
 
     private record Route(int node, ConsistencySettings settings) {}
 
-    private record OpenConnection(
-            Socket socket, WireProtocol.ClientCodec codec, ByteBuffer buffer) {}
+    private record OpenConnection(Socket socket, HttpClientCodec codec, ByteBuffer buffer) {}
 
     private final SystemUnderTest servers;
     private final String bucket;
@@ -111,7 +110,7 @@ public final class Balancer implements AutoCloseable {
         socket.connect(endpoint.address(), (int) TIMEOUT.toMillis());
         return new OpenConnection(
                 socket,
-                servers.protocol().newCodec(endpoint, bucket, settings, values),
+                new HttpClientCodec(new RequestEncoder(endpoint, bucket, settings, values)),
                 ByteBuffer.allocate(RequestEncoder.MAX_HEADER_BYTES + values.length()));
     }
 

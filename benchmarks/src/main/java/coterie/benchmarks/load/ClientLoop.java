@@ -8,7 +8,9 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,10 @@ final class ClientLoop implements Callable<IntervalStats> {
     private final ByteBuffer input = ByteBuffer.allocate(INPUT_BYTES);
     private final ArrayDeque<LoadClient> idleClients;
     private final ArrayDeque<LoadClient> clientsInBackoff = new ArrayDeque<>();
+
+    /** Filled by a driver's threads. A client's request may have timed out since it was added. */
+    private final Queue<LoadClient> driverResponses = new ConcurrentLinkedQueue<>();
+
     private long nextTimeoutCheckNanos;
     private int inFlight;
 
@@ -75,6 +81,7 @@ final class ClientLoop implements Callable<IntervalStats> {
             nextTimeoutCheckNanos = now;
             while (sendDueRequests(selector, now) || inFlight > 0) {
                 await(selector, now);
+                takeDriverResponses();
                 now = System.nanoTime();
                 checkBackoffsAndTimeouts(now);
             }
@@ -110,7 +117,14 @@ final class ClientLoop implements Callable<IntervalStats> {
     private void send(LoadClient client, Selector selector, long intendedNanos, long now) {
         inFlight++;
         try {
-            client.send(selector, intendedNanos, now);
+            client.send(
+                    selector,
+                    intendedNanos,
+                    now,
+                    responded -> {
+                        driverResponses.add(responded);
+                        selector.wakeup();
+                    });
         } catch (IOException e) {
             onFailure(client, failureKind(e), now);
         }
@@ -139,6 +153,17 @@ final class ClientLoop implements Callable<IntervalStats> {
             }
         } catch (IOException e) {
             onFailure(client, failureKind(e), System.nanoTime());
+        }
+    }
+
+    private void takeDriverResponses() {
+        for (LoadClient client = driverResponses.poll();
+                client != null;
+                client = driverResponses.poll()) {
+            ServerResponse response = client.driverResponse();
+            if (response != null) {
+                onResponse(client, response);
+            }
         }
     }
 

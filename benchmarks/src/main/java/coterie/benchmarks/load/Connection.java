@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class Connection {
     private final Endpoint endpoint;
     private final LoadClient client;
-    private final Function<Endpoint, WireProtocol.ClientCodec> codecFactory;
-    private WireProtocol.@Nullable ClientCodec codec;
+    private final Function<Endpoint, HttpClientCodec> codecFactory;
+    private @Nullable HttpClientCodec codec;
     private @Nullable SocketChannel channel;
     private @Nullable SelectionKey key;
     private @Nullable ByteBuffer request;
@@ -28,7 +28,7 @@ final class Connection {
     Connection(
             Endpoint endpoint,
             LoadClient client,
-            Function<Endpoint, WireProtocol.ClientCodec> codecFactory) {
+            Function<Endpoint, HttpClientCodec> codecFactory) {
         this.codecFactory = codecFactory;
         this.endpoint = endpoint;
         this.client = client;
@@ -106,7 +106,8 @@ final class Connection {
         channel = socket;
         codec = codecFactory.apply(endpoint);
         socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-        boolean connected = codec.connect(socket, endpoint.address());
+        socket.configureBlocking(false);
+        boolean connected = socket.connect(endpoint.address());
         key =
                 socket.register(
                         selector, connected ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, this);

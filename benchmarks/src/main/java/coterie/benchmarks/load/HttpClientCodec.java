@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes requests and parses responses on one HTTP connection to Coterie. */
-final class HttpClientCodec implements WireProtocol.ClientCodec {
+final class HttpClientCodec {
     private final RequestEncoder encoder;
     private final ResponseParser parser = new ResponseParser();
 
@@ -12,19 +12,14 @@ final class HttpClientCodec implements WireProtocol.ClientCodec {
         this.encoder = encoder;
     }
 
-    @Override
-    public void encode(ClientOperation operation, ByteBuffer request) {
+    /** Puts a request into the empty buffer. */
+    void encode(ClientOperation operation, ByteBuffer request) {
         parser.reset();
         encoder.encode(operation, request);
     }
 
-    @Override
-    public @Nullable ServerResponse decode(ByteBuffer input) throws MalformedResponse {
-        return decode(parser, input);
-    }
-
-    static @Nullable ServerResponse decode(ResponseParser parser, ByteBuffer input)
-            throws MalformedResponse {
+    /** Consumes all the input. Returns the response, or null if it is not complete yet. */
+    @Nullable ServerResponse decode(ByteBuffer input) throws MalformedResponse {
         int end = input.arrayOffset() + input.limit();
         if (parser.feed(input.array(), input.arrayOffset(), end) < end) {
             throw new MalformedResponse("unexpected bytes after the response");
@@ -32,8 +27,8 @@ final class HttpClientCodec implements WireProtocol.ClientCodec {
         return parser.isComplete() ? parser.response() : null;
     }
 
-    @Override
-    public boolean closesConnection() {
+    /** Whether the server closes the connection after the latest response. */
+    boolean closesConnection() {
         return parser.closesConnection();
     }
 }

@@ -5,26 +5,27 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Selector;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One client of the load generator. It has at most one request in flight, and one connection to
- * each endpoint that it uses.
+ * each endpoint that it uses. With a {@link StoreDriver}, the driver has the connections.
  */
 final class LoadClient {
 
     /**
      * The destinations of requests, and their encoding.
      *
-     * @param endpoints the nodes
      * @param codecFactory creates the protocol state of each new connection
      */
     record Targets(
-            List<Endpoint> endpoints,
-            Function<Endpoint, WireProtocol.ClientCodec> codecFactory,
-            Routing routing) {}
+            SystemUnderTest servers,
+            Function<Endpoint, HttpClientCodec> codecFactory,
+            PayloadGenerator values) {}
 
     private final Workload workload;
     private final Targets targets;
@@ -34,6 +35,7 @@ final class LoadClient {
     private int preferredEndpoint;
     private @Nullable ClientOperation operation;
     private @Nullable Connection activeConnection;
+    private @Nullable CompletableFuture<ServerResponse> driverRequest;
     private long intendedNanos;
     private long sentNanos;
     private long backoffEndNanos;
@@ -54,7 +56,8 @@ final class LoadClient {
         this.preferredEndpoint = preferredEndpoint;
         this.random = random;
         this.request = ByteBuffer.allocate(RequestEncoder.MAX_HEADER_BYTES + valueBytes);
-        targets.endpoints()
+        targets.servers()
+                .endpoints()
                 .forEach(endpoint ->
                         connections.add(new Connection(endpoint, this, targets.codecFactory())));
     }
@@ -72,15 +75,25 @@ final class LoadClient {
      * Sends the prepared operation.
      *
      * @param intendedNanos its scheduled start time
+     * @param onDriverResponse called with this client, on any thread, when a driver has responded
      * @throws IOException if sending fails immediately; the caller must then call {@link
      *     #onFailure}
      */
-    void send(Selector selector, long intendedNanos, long now) throws IOException {
+    void send(
+            Selector selector, long intendedNanos, long now, Consumer<LoadClient> onDriverResponse)
+            throws IOException {
         this.intendedNanos = intendedNanos;
         this.sentNanos = now;
         ClientOperation prepared = operation();
-        int endpoint = targets.routing().endpointFor(prepared.key(), preferredEndpoint, random);
+        int endpoint =
+                targets.servers().routing().endpointFor(prepared.key(), preferredEndpoint, random);
 
+        StoreDriver driver = targets.servers().driver();
+        if (driver != null) {
+            driverRequest = DriverRequests.send(driver, endpoint, prepared, targets.values());
+            var _ = driverRequest.thenRun(() -> onDriverResponse.accept(this));
+            return;
+        }
         Connection connection = connections.get(endpoint);
         activeConnection = connection;
         connection.send(prepared, request, selector);
@@ -101,8 +114,14 @@ final class LoadClient {
         return connection.onReady(input);
     }
 
+    /** Returns the driver's response to the request in flight, or null if there is none yet. */
+    @Nullable ServerResponse driverResponse() {
+        return driverRequest != null && driverRequest.isDone() ? driverRequest.join() : null;
+    }
+
     void onResponse(ServerResponse response) {
         workload.onResponse(operation(), response);
+        driverRequest = null;
         activeConnection = null;
     }
 
@@ -110,6 +129,7 @@ final class LoadClient {
     void onFailure(long backoffEndNanos) {
         this.backoffEndNanos = backoffEndNanos;
         workload.onFailure(operation());
+        driverRequest = null;
         if (activeConnection != null) {
             activeConnection.close();
             activeConnection = null;
@@ -118,7 +138,7 @@ final class LoadClient {
     }
 
     boolean hasRequestInFlight() {
-        return activeConnection != null;
+        return activeConnection != null || driverRequest != null;
     }
 
     /** The operation prepared or in flight. */

@@ -168,12 +168,15 @@ final class LoadRun {
         PayloadGenerator values = new PayloadGenerator(plan.valueBytes(), random.split());
         LoadClient.Targets targets =
                 new LoadClient.Targets(
-                        servers.endpoints(),
+                        servers,
                         endpoint ->
-                                servers.protocol()
-                                        .newCodec(
-                                                endpoint, plan.bucket(), variant.quorums(), values),
-                        servers.routing());
+                                new HttpClientCodec(
+                                        new RequestEncoder(
+                                                endpoint,
+                                                plan.bucket(),
+                                                variant.quorums(),
+                                                values)),
+                        values);
         List<LoadClient> clients = new ArrayList<>();
         for (int client = thread; client < variant.clients(); client += plan.threads()) {
             Workload workload = workloads.apply(client);

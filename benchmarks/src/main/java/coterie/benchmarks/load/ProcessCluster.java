@@ -37,6 +37,7 @@ public final class ProcessCluster implements AutoCloseable {
     private final List<Process> processes = new CopyOnWriteArrayList<>();
 
     private final List<ProcessBuilder> commands = new ArrayList<>();
+    private final List<StoreDriver> drivers = new ArrayList<>();
     private final Thread shutdownHook = new Thread(this::destroy, "end-nodes");
     private List<Integer> ports = List.of();
     private List<Endpoint> endpoints = List.of();
@@ -228,6 +229,12 @@ public final class ProcessCluster implements AutoCloseable {
         return new SystemUnderTest(endpoints, new Routing.PerClient(endpoints.size()), cpuTime());
     }
 
+    /** Returns the nodes of another store. The driver is closed with this cluster. */
+    public SystemUnderTest through(StoreDriver driver, List<Endpoint> nodes) {
+        drivers.add(driver);
+        return new SystemUnderTest(nodes, new Routing.PerClient(nodes.size()), cpuTime(), driver);
+    }
+
     /** Sets a bucket's properties, given as JSON. */
     public void setBucketProperties(String bucket, String properties)
             throws IOException, InterruptedException {
@@ -271,6 +278,7 @@ public final class ProcessCluster implements AutoCloseable {
 
     @Override
     public void close() {
+        drivers.forEach(StoreDriver::close);
         // A single process exits quickly, and then removes its own temporary files.
         if (isDev) {
             for (Process process : processes) {

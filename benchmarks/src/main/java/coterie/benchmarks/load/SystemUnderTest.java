@@ -1,6 +1,7 @@
 package coterie.benchmarks.load;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The servers under test.
@@ -8,11 +9,15 @@ import java.util.List;
  * @param endpoints their addresses; at least one
  * @param routing how requests are spread over them
  * @param cpuTime reads their CPU time
+ * @param driver the client of another store, or null for Coterie
  */
 public record SystemUnderTest(
-        List<Endpoint> endpoints, Routing routing, CpuTimeReader cpuTime, WireProtocol protocol) {
-    /** Servers that speak HTTP. */
+        List<Endpoint> endpoints,
+        Routing routing,
+        CpuTimeReader cpuTime,
+        @Nullable StoreDriver driver) {
+    /** Servers with Coterie's HTTP API. */
     public SystemUnderTest(List<Endpoint> endpoints, Routing routing, CpuTimeReader cpuTime) {
-        this(endpoints, routing, cpuTime, WireProtocol.HTTP);
+        this(endpoints, routing, cpuTime, null);
     }
 }

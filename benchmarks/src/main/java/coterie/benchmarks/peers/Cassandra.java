@@ -3,14 +3,12 @@ package coterie.benchmarks.peers;
 import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.ProcessCluster;
-import coterie.benchmarks.load.Routing;
 import coterie.benchmarks.load.SystemUnderTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,8 +40,6 @@ public final class Cassandra extends ExternalStore {
                     "jdk.internal.ref",
                     "sun.nio.ch");
 
-    private static final int MAX_TRIES = 30;
-
     private final Path jars;
     private final String java;
 
@@ -64,7 +60,7 @@ public final class Cassandra extends ExternalStore {
     public String describeSetup() throws IOException {
         return jar("cassandra-all").getFileName()
                 + ", heaps of 2 GiB, G1, `commitlog_sync: group` every 2 ms; "
-                + "prepared statements at `QUORUM`, at any node";
+                + "prepared statements at `QUORUM`, with its Java driver";
     }
 
     @Override
@@ -110,16 +106,8 @@ public final class Cassandra extends ExternalStore {
             launch(cluster, command(jvm));
             awaitLogMessage(cluster, node, "Startup complete");
         }
-        CqlClientCodec.createSchema(endpoints.getFirst(), nodes);
-        CqlClientCodec.Statements statements = prepare(endpoints.getFirst());
-        for (Endpoint node : endpoints.subList(1, nodes)) {
-            prepare(node);
-        }
-        return new SystemUnderTest(
-                endpoints.subList(0, nodes),
-                new Routing.PerClient(nodes),
-                cluster.cpuTime(),
-                (_, _, _, values) -> new CqlClientCodec(values, statements));
+        List<Endpoint> clientEndpoints = endpoints.subList(0, nodes);
+        return cluster.through(CassandraDriver.connect(clientEndpoints), clientEndpoints);
     }
 
     private static String settings(List<Endpoint> endpoints, int node) {
@@ -162,20 +150,5 @@ public final class Cassandra extends ExternalStore {
         command.addAll(
                 List.of("-cp", ".:" + jars + "/*", "org.apache.cassandra.service.CassandraDaemon"));
         return command;
-    }
-
-    /** Retries, because a node rejects the statements until the table's schema has reached it. */
-    private static CqlClientCodec.Statements prepare(Endpoint node)
-            throws IOException, InterruptedException {
-        for (int tries = 1; ; tries++) {
-            try {
-                return CqlClientCodec.prepare(node);
-            } catch (IOException e) {
-                if (tries == MAX_TRIES) {
-                    throw e;
-                }
-                TimeUnit.SECONDS.sleep(1);
-            }
-        }
     }
 }

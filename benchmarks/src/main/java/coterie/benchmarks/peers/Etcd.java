@@ -3,7 +3,6 @@ package coterie.benchmarks.peers;
 import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.load.Endpoint;
 import coterie.benchmarks.load.ProcessCluster;
-import coterie.benchmarks.load.Routing;
 import coterie.benchmarks.load.SystemUnderTest;
 import java.io.IOException;
 import java.util.List;
@@ -23,7 +22,7 @@ public final class Etcd extends ExternalStore {
     @Override
     public String describeSetup() throws IOException {
         return versionOf("etcd")
-                + ", defaults; puts and linearizable reads over gRPC, at any member";
+                + ", defaults; puts and linearizable reads with jetcd, at any member";
     }
 
     @Override
@@ -58,10 +57,7 @@ public final class Etcd extends ExternalStore {
         for (int node = 0; node < NODES; node++) {
             awaitLogMessage(cluster, node, "ready to serve client requests");
         }
-        return new SystemUnderTest(
-                endpoints.subList(0, NODES),
-                new Routing.PerClient(NODES),
-                cluster.cpuTime(),
-                (_, _, _, values) -> new GrpcClientCodec(values));
+        List<Endpoint> nodes = endpoints.subList(0, NODES);
+        return cluster.through(new EtcdDriver(nodes), nodes);
     }
 }

@@ -1,7 +1,8 @@
 /**
- * The other stores with which Coterie is compared. For each, a {@link
- * coterie.benchmarks.peers.ExternalStore} starts three nodes on loopback, and a codec implements
- * enough of its protocol to read and write.
+ * The other stores with which Coterie is compared. For each, an {@link
+ * coterie.benchmarks.peers.ExternalStore} starts the nodes on loopback, and a {@link
+ * coterie.benchmarks.load.StoreDriver} sends the requests with the store's own Java driver. No
+ * other package uses those drivers.
  */
 @NullMarked
 package coterie.benchmarks.peers;
