@@ -145,11 +145,6 @@ public final class Coterie implements AutoCloseable {
             return this;
         }
 
-        /** An alias of {@link #timeout}, kept for compatibility. */
-        public Builder patience(Duration time) {
-            return timeout(time);
-        }
-
         /**
          * Sets how long each attempt waits for its response. The default is 10 s. A request takes
          * at most {@link #attempts} times as long, plus the pauses between attempts. That includes

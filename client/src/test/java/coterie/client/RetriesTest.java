@@ -137,7 +137,7 @@ class RetriesTest {
     @Test
     void stalledResponseTimesOut() {
         scriptedResponses.addAll(List.of("stalls", "stalls"));
-        Coterie client = Coterie.builder(url).attempts(1).patience(Duration.ofMillis(500)).build();
+        Coterie client = Coterie.builder(url).attempts(1).timeout(Duration.ofMillis(500)).build();
         assertThatThrownBy(client.send(Request.of("GET", "/"))::join)
                 .hasMessageContaining("no response in time");
         assertThatThrownBy(() -> client.open(Request.of("GET", "/")).join().body())

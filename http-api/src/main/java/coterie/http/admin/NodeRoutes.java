@@ -44,7 +44,6 @@ public final class NodeRoutes {
     private final PrometheusMeterRegistry registry;
     private final Meters meters;
     private final MultiGauge peerLatencies;
-    private final List<String> legacyCounterNames = new ArrayList<>();
     private volatile List<StorageStatistics> latestStatistics = List.of();
 
     public NodeRoutes(
@@ -159,14 +158,9 @@ public final class NodeRoutes {
         meters.gauge(name, description, () -> sum(latestStatistics, value));
     }
 
-    /**
-     * Registers a counter. Version 0.1.0 exported it without {@code _total}, so both names are
-     * exported.
-     */
     private void counter(
             String name, String description, ToDoubleFunction<StorageStatistics> value) {
         meters.counter(name, description, () -> sum(latestStatistics, value));
-        legacyCounterNames.add(name.replace('.', '_'));
     }
 
     /** Returns the node's statistics. */
@@ -289,15 +283,6 @@ public final class NodeRoutes {
             }
         }
         peerLatencies.register(rows);
-        String text = registry.scrape();
-        StringBuilder output = new StringBuilder(text);
-        for (String legacyName : legacyCounterNames) {
-            text.lines()
-                    .filter(line -> line.contains(legacyName + "_total "))
-                    .forEach(line ->
-                            output.append(line.replace(legacyName + "_total", legacyName))
-                                    .append('\n'));
-        }
-        return output.toString();
+        return registry.scrape();
     }
 }

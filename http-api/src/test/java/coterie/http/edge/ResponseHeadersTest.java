@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The response headers on which proxies, caches and old clients rely. */
+/** The response headers on which proxies, caches and clients rely. */
 class ResponseHeadersTest {
 
     private static ApiServer api;
@@ -182,15 +182,9 @@ class ResponseHeadersTest {
     }
 
     @Test
-    void storageCountersAreAlsoExportedUnderLegacyNames() {
+    void storageCountersHaveOnlyTheNameWithTotal() {
         assertThat(api.request("GET", "/metrics").text().lines())
-                .contains(
-                        "# TYPE coterie_storage_reads counter",
-                        "# TYPE coterie_storage_updates counter",
-                        "# TYPE coterie_storage_commits counter",
-                        "# TYPE coterie_storage_damaged_records counter",
-                        "# TYPE coterie_storage_diverged_updates counter",
-                        "# TYPE coterie_storage_keys gauge",
-                        "coterie_storage_reads 1.0");
+                .filteredOn(line -> line.startsWith("coterie_storage_reads"))
+                .containsExactly("coterie_storage_reads_total 1.0");
     }
 }
