@@ -108,8 +108,6 @@ class AsyncValues(AsyncKeys[T]):
     ) -> Versioned[T]:
         headers = {"Content-Type": kind} | expiry_headers(expires)
         written = self._written(key, value, await send(Write("PUT", key, headers, self._encode(key, value))))
-        if expires not in (None, "never") and written.expires_at is None:
-            raise CoterieError("unsupported", "the node is too old, and stored the value without its expiry", 204, True)
         return with_origin(written, [Sibling(b"", False, None, kind)])
 
     def _content_type_after(self, seen: Versioned[T] | None) -> str:

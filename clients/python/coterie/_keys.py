@@ -46,8 +46,8 @@ class Write(NamedTuple):
 
 class PrecedingRead(NamedTuple):
     context: str | None = None
-    # What it reached instead of R primaries. The node then reads again, and the write is not resent.
-    shortfall: str | None = None
+    # Fewer than R primaries responded. The node then reads again, and the write is not resent.
+    lacks_primaries: bool = False
     # R primaries responded, but they need not have every write.
     lacks_overlap: bool = False
 
@@ -338,16 +338,16 @@ class AsyncKeys(ABC, Generic[T]):
         except CoterieError as error:
             if not error.status:
                 raise
-            return PrecedingRead(shortfall="no-quorum")
+            return PrecedingRead(lacks_primaries=True)
         primaries = sum("(" not in node for node in read.headers.get("Coterie-Replicas", "").split(","))
         if primaries >= int(read.headers.get("Coterie-Quorum-Met", "0").split("/")[-1]):
             return PrecedingRead(self._version(read), lacks_overlap=PARTIAL in read.headers)
-        return PrecedingRead(shortfall="some-primaries" if primaries else "only-fallbacks")
+        return PrecedingRead(lacks_primaries=True)
 
     async def _replace_all(self, write: Write) -> httpx.Response | None:
         """Reads the context first, because only a write with a context can be resent."""
         read = await self._read_before_write(write.key, self._sender)
-        if not read.shortfall:
+        if not read.lacks_primaries:
             try:
                 response = await self._replace(write, read.context)
                 if self._report_partial(read.lacks_overlap):
@@ -360,8 +360,7 @@ class AsyncKeys(ABC, Generic[T]):
                     raise
         response = await self._send(write, {OVERWRITE: "true"}, False)
         if _is_partial(response):
-            # A node before 0.7.0 does not describe its read, so the client's read stands for it.
-            self._check_partial(response.headers.get(PARTIAL_READ, read.shortfall), write.method == "DELETE")
+            self._check_partial(response.headers.get(PARTIAL_READ), write.method == "DELETE")
         return response
 
     def _report_partial(self, is_partial: bool) -> bool:

@@ -91,7 +91,7 @@ class AsyncMapBucket(AsyncKeys[MapValue]):
         if once and not seen and REMOVALS & update.changes.keys():
             # Without a context, an attempt that a frozen node runs late would remove newer additions.
             read = await self._read_before_write(key, sender.without("Coterie-R"))
-            if read.shortfall:
+            if read.lacks_primaries:
                 resend = False
             else:
                 update.limit_removals(read.context)

@@ -18,7 +18,7 @@ LOG = logging.getLogger("coterie")
 # Times are in seconds.
 PROBE_TIMEOUT = 3
 PROBE_INTERVAL = 1
-UPGRADE_PROBE_INTERVAL = 60
+REGION_PROBE_INTERVAL = 60
 SUSPECT_AFTER = 0.1
 FROZEN_AFTER = 1
 READS_PER_HEDGE = 10
@@ -52,7 +52,7 @@ class Node:
         return self.failed or self.is_frozen()
 
     def on_response(self, response: httpx.Response) -> None:
-        """A missing header proves nothing, because a node of 0.5.0 sends it only to probes."""
+        """A missing header proves nothing, because the response may come from a proxy."""
         self.silent_since = inf
         if _reports_sickness(response):
             self.sick = True
@@ -104,7 +104,7 @@ class NodeSelector:
             if node.failed or node.is_suspect():
                 node.probe(PROBE_INTERVAL)
             elif node.region is None:
-                node.probe(UPGRADE_PROBE_INTERVAL)
+                node.probe(REGION_PROBE_INTERVAL)
         if self._region is None and self._first_used is None:
             first = next((node for node in self._nodes if not node.failed), None)
             if first and not first.identified:

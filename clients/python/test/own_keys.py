@@ -1,4 +1,4 @@
-"""The Python version of OwnKeys.java. It must also run with the client of 0.5.0."""
+"""The Python version of OwnKeys.java."""
 
 import os
 import sys

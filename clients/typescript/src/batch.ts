@@ -46,7 +46,7 @@ export class Batch {
   }
 
   delete<T>(bucket: Bucket<T> | MapBucket, key: string | Versioned<T>): this {
-    // `overwrite` makes a node before 0.5.0 reject what it would do only in part.
+    // Like an overwrite, it has no context, so it is not repeatable.
     if (!isVersioned(key)) return this.append(bucket, key, { op: "delete", overwrite: true });
     // A delete without a context would also remove values written after the read.
     return this.append(bucket, key.key, key.version ? { op: "delete", context: key.version } : undefined);

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { invalid, nonEmpty, record, requireFunction } from "./arguments.js";
 import { CHARSET, duplicateField, type Entry, origins, type Sibling, siblingsOf, utf8Of } from "./documents.js";
-import { CoterieError, DecodeError } from "./errors.js";
+import { DecodeError } from "./errors.js";
 import { segment } from "./escaping.js";
 import { type Expiry, expiryFields, latestExpiry, splitExpiry, type WriteOptions } from "./expiry.js";
 import type { HeaderFields, Reply } from "./http.js";
@@ -117,9 +117,6 @@ abstract class Values<T> extends Keys<T> {
     const reply = await (seen ? this.replace(scope, write, seen.version) : this.replaceAll(scope, write));
     const written = this.written(key, value, reply);
     origins.set(written, [{ contentType, text: "" }]);
-    if (/\d/.test(Object.values(expiry).join()) && !written.expiresAt) {
-      throw new CoterieError("unsupported", "the node is too old, and stored the value without its expiry", 204, true);
-    }
     return written;
   }
 

@@ -54,8 +54,8 @@ export interface ChangePage<T> {
 
 interface PrecedingRead {
   context?: string;
-  /** What it reached instead of R primaries. The node then reads again, and the write is not resent. */
-  shortfall?: string;
+  /** Fewer than R primaries responded. The node then reads again, and the write is not resent. */
+  lacksPrimaries?: boolean;
   /** R primaries responded, but they need not have every write. */
   lacksOverlap?: boolean;
 }
@@ -344,19 +344,19 @@ export abstract class Keys<T> {
       const read = await scope.send({ method: "HEAD", target, headers: OVERLAP, mayBeMissing: true });
       const primaries = (read.headers["coterie-replicas"] ?? "").split(",").filter((node) => !node.includes("("));
       return primaries.length < Number(read.headers["coterie-quorum-met"]?.split("/")[1])
-        ? { shortfall: primaries.length > 0 ? "some-primaries" : "only-fallbacks" }
+        ? { lacksPrimaries: true }
         : { context: this.version(read), lacksOverlap: PARTIAL in read.headers };
     } catch (error) {
-      if (error instanceof CoterieError && error.status) return { shortfall: "no-quorum" };
+      if (error instanceof CoterieError && error.status) return { lacksPrimaries: true };
       throw error;
     }
   }
 
   /** Reads the context first, because only a write with a context can be resent. */
   protected async replaceAll(scope: Scope, write: Request): Promise<Reply | undefined> {
-    const { context, shortfall, lacksOverlap } = await this.readBeforeWrite(scope, write.target);
+    const { context, lacksPrimaries, lacksOverlap } = await this.readBeforeWrite(scope, write.target);
     try {
-      if (!shortfall) {
+      if (!lacksPrimaries) {
         const reply = await this.replace(scope, write, context);
         if (!this.reportPartial(lacksOverlap)) return reply;
         return { status: 204, body: Buffer.alloc(0), headers: { ...reply?.headers, [PARTIAL]: "true" } };
@@ -366,8 +366,7 @@ export abstract class Keys<T> {
       if (!(error instanceof ConflictError) || error.mayHaveApplied) throw error;
     }
     const reply = await this.send(scope, write, { [OVERWRITE]: "true" }, false);
-    // A node before 0.7.0 does not describe its read, so the client's read stands for it.
-    const read = reply.headers[PARTIAL_READ] ?? shortfall;
+    const read = reply.headers[PARTIAL_READ];
     if (isMarkedPartial(reply) && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();
     return reply;
   }

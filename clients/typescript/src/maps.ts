@@ -92,7 +92,7 @@ export class MapBucket extends Keys<MapValue> {
       // Without a context, an attempt that a frozen node runs late would remove newer additions.
       const read = await this.readBeforeWrite(scope.without("coterie-r"), target);
       ({ context, lacksOverlap } = read);
-      if (read.shortfall) resend = false;
+      if (read.lacksPrimaries) resend = false;
       else if (!context) write = request(effectiveChanges(changes, hasExpiry, { key }));
     }
     if (id) headers[REQUEST_ID] = id;

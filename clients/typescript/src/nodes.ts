@@ -4,7 +4,7 @@ import { type Connector, isReply, type Reply } from "./http.js";
 
 const PROBE_TIMEOUT_MS = 3000;
 export const PROBE_INTERVAL_MS = 1000;
-const UPGRADE_PROBE_INTERVAL_MS = 60_000;
+const REGION_PROBE_INTERVAL_MS = 60_000;
 const SUSPECT_AFTER_MS = 100;
 const FROZEN_AFTER_MS = 1000;
 const READS_PER_HEDGE = 10;
@@ -57,7 +57,7 @@ export class Node {
     return this.hasFailed || this.isFrozen;
   }
 
-  /** A missing header proves nothing, because a node of 0.5.0 sends it only to probes. */
+  /** A missing header proves nothing, because the response may come from a proxy. */
   onResponse(reply: Reply): void {
     this.silentSince = Infinity;
     this.isSick ||= reportsSickness(reply);
@@ -120,7 +120,7 @@ export class NodeSelector {
     if (!this.usesProbes) return this.nodes[0];
     for (const node of this.nodes) {
       if (node.hasFailed || node.isSuspect) node.probeAtMostEvery(PROBE_INTERVAL_MS);
-      else if (!node.region) node.probeAtMostEvery(UPGRADE_PROBE_INTERVAL_MS);
+      else if (!node.region) node.probeAtMostEvery(REGION_PROBE_INTERVAL_MS);
     }
     if (!this.region && !this.firstUsed) {
       const first = this.nodes.find((node) => !node.hasFailed);

@@ -1,4 +1,4 @@
-// The TypeScript version of OwnKeys.java. It must also run with the client of 0.5.0.
+// The TypeScript version of OwnKeys.java.
 import { Coterie, text } from "coterie-client";
 
 const [urls = "", ...workers] = process.argv.slice(2);

@@ -173,7 +173,7 @@ public final class Batch {
 
     /** Adds a {@linkplain Bucket#delete(String) delete of the key's values}. */
     public Batch delete(Bucket<?> bucket, String key) {
-        // The field makes a node before 0.5.0 reject what it would do only in part.
+        // Like an overwrite, it has no context, so it is not repeatable.
         return append(newEntry("delete", bucket, key).put("overwrite", true), bucket, key, null);
     }
 

@@ -89,8 +89,7 @@ public final class Bucket<T> {
 
     /**
      * Gives a key's value, or each of its live siblings, a new time to live. A concurrent write or
-     * delete wins over it. Nodes of 0.8.0 and earlier fail it with the code {@code conflict} if the
-     * siblings differ.
+     * delete wins over it.
      *
      * @return the new expiry time, or empty if the key has no value
      */
@@ -237,8 +236,7 @@ public final class Bucket<T> {
                                         new Versioned<>(
                                                 previous.key(),
                                                 Optional.of(value),
-                                                expiry.requireExpiryApplied(response)
-                                                        .header(CONTEXT_HEADER)),
+                                                response.successful().header(CONTEXT_HEADER)),
                                         type)));
     }
 
@@ -270,11 +268,7 @@ public final class Bucket<T> {
                 replaceAll(
                         expiry.addTo(request("PUT", key))
                                 .withBody(codec.contentType(), codec.encode(value)),
-                        response ->
-                                replaced(
-                                        key,
-                                        Optional.of(value),
-                                        expiry.requireExpiryApplied(response))));
+                        response -> replaced(key, Optional.of(value), response.successful())));
     }
 
     /**
@@ -304,14 +298,13 @@ public final class Bucket<T> {
     private CompletableFuture<Versioned<T>> replaceAll(
             Request write, Function<Response, Versioned<T>> toResult) {
         if (!client.resendsWrites()) {
-            return Cancellation.map(replaceAtNode(write, null), toResult);
+            return Cancellation.map(replaceAtNode(write), toResult);
         }
         return Cancellation.compose(
                 client.send(Request.of("HEAD", write.target()).with(OVERLAP_HEADER, "true")),
                 read -> {
-                    String partialRead = read.partialRead();
-                    if (partialRead != null) {
-                        return Cancellation.map(replaceAtNode(write, partialRead), toResult);
+                    if (read.lacksPrimaries()) {
+                        return Cancellation.map(replaceAtNode(write), toResult);
                     }
                     return Cancellation.map(
                             replaceWhatWasRead(write, read),
@@ -328,7 +321,7 @@ public final class Bucket<T> {
                     sendRepeatable(write.with(CONTEXT_HEADER, context)),
                     response ->
                             response.status() == 409 && !response.earlierAttemptMayHaveApplied()
-                                    ? replaceAtNode(write, null)
+                                    ? replaceAtNode(write)
                                     : CompletableFuture.completedFuture(response));
         }
         return write.method().equals("DELETE")
@@ -336,14 +329,12 @@ public final class Bucket<T> {
                 : sendRepeatable(write.with(OVERWRITE_HEADER, "false"));
     }
 
-    /** A node before 0.7.0 does not describe its read, so the client's read stands for it. */
-    private CompletableFuture<Response> replaceAtNode(Request write, @Nullable String clientRead) {
+    private CompletableFuture<Response> replaceAtNode(Request write) {
         boolean isDelete = write.method().equals("DELETE");
         return Cancellation.map(
                 client.send(write.with(OVERWRITE_HEADER, "true")),
                 response -> {
-                    String nodeRead = response.header("Coterie-Partial-Read");
-                    String read = nodeRead == null ? clientRead : nodeRead;
+                    String read = response.header("Coterie-Partial-Read");
                     if (response.isPartial() && !client.acceptsPartial(read, isDelete)) {
                         throw CoterieException.partial();
                     }

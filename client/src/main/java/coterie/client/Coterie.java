@@ -624,8 +624,7 @@ public final class Coterie implements AutoCloseable {
      */
     boolean acceptsPartial(@Nullable String read, boolean isDelete) {
         return !failsOnPartial
-                && (Response.SOME_PRIMARIES.equals(read)
-                        || (Response.ONLY_FALLBACKS.equals(read) && !isDelete));
+                && ("some-primaries".equals(read) || ("only-fallbacks".equals(read) && !isDelete));
     }
 
     boolean failsOnPartial() {

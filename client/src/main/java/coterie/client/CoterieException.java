@@ -148,8 +148,8 @@ public final class CoterieException extends RuntimeException {
 
     /**
      * The problem code, such as {@code precondition-failed}. The client itself can report {@code
-     * unreachable}, {@code closed}, {@code overloaded}, {@code unsupported}, {@code partial},
-     * {@code interrupted}, {@code id-expired} or, for a lock, {@code lost}.
+     * unreachable}, {@code closed}, {@code overloaded}, {@code partial}, {@code interrupted},
+     * {@code id-expired} or, for a lock, {@code lost}.
      */
     public String code() {
         return code;

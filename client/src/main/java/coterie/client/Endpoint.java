@@ -56,7 +56,7 @@ final class Endpoint {
         return isIdentified;
     }
 
-    /** Null before a probe, for a node before 0.5.0, and if a proxy hides the probe's route. */
+    /** Null before a probe, and if a proxy hides the probe's route. */
     @Nullable String region() {
         return region;
     }
@@ -101,7 +101,7 @@ final class Endpoint {
         return eventNanos != null && System.nanoTime() - eventNanos < time.toNanos();
     }
 
-    /** A missing header proves nothing, because a node of 0.5.0 sends it only to probes. */
+    /** A missing header proves nothing, because the response may come from a proxy. */
     void onResponse(HttpResponse<?> response) {
         if (reportsSickness(response)) {
             isSick = true;

@@ -98,7 +98,7 @@ public final class MapBucket {
                                         bucket.request("HEAD", key)
                                                 .with(Bucket.OVERLAP_HEADER, "true")),
                         read -> {
-                            if (read.partialRead() != null) {
+                            if (read.lacksPrimaries()) {
                                 return send(client.withoutResends(), key, update);
                             }
                             update.limitRemovalsTo(read.header(Bucket.CONTEXT_HEADER));

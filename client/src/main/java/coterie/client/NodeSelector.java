@@ -26,8 +26,8 @@ final class NodeSelector {
     /** A discovered address may be permanently unreachable, as behind a proxy. */
     private static final Duration UNTRUSTED_PROBE_INTERVAL = Duration.ofSeconds(5);
 
-    /** A node that reports no region will do so after its upgrade. */
-    private static final Duration UPGRADE_PROBE_INTERVAL = Duration.ofMinutes(1);
+    /** A probe's response lacks the region if a proxy has sent it, which may be temporary. */
+    private static final Duration REGION_PROBE_INTERVAL = Duration.ofMinutes(1);
 
     // Each penalty outweighs all smaller ones.
     private static final long BUSY = 1;
@@ -196,7 +196,7 @@ final class NodeSelector {
                 } else if (node.hasFailed() || node.isSuspect()) {
                     node.probeAtMostEvery(Endpoint.PROBE_INTERVAL);
                 } else if (node.region() == null) {
-                    node.probeAtMostEvery(UPGRADE_PROBE_INTERVAL);
+                    node.probeAtMostEvery(REGION_PROBE_INTERVAL);
                 }
             }
         }

@@ -19,9 +19,6 @@ import org.jspecify.annotations.Nullable;
 /** A node's HTTP response. Not thread-safe. */
 public final class Response {
 
-    static final String SOME_PRIMARIES = "some-primaries";
-    static final String ONLY_FALLBACKS = "only-fallbacks";
-
     private final HttpResponse<InputStream> httpResponse;
     private final Duration timeout;
     private final boolean isRead;
@@ -169,31 +166,25 @@ public final class Response {
         if (status() != 404 || !problem().code().equals("not-found")) {
             return false;
         }
-        // The first releases name a strong key only in the detail.
-        return isMissingKey()
-                || json().has("key")
-                || problem().detail().startsWith("there is no value under ");
+        return isMissingKey() || json().has("key");
     }
 
     /**
-     * Describes this read of a key, which may be missing, as {@code Coterie-Partial-Read} would.
-     * Returns null if it met R without fallbacks, which do not know what the primaries hold.
+     * Whether this read of a key, which may be missing, failed or met R only with fallbacks, which
+     * do not know what the primaries hold.
      */
-    @Nullable String partialRead() {
+    boolean lacksPrimaries() {
         if (status() > 300 && !isMissingKey()) {
-            return "no-quorum";
+            return true;
         }
         String replicas = header("Coterie-Replicas");
         String met = header("Coterie-Quorum-Met");
         if (replicas == null || met == null) {
-            return null;
+            return false;
         }
         long primaries =
                 Stream.of(replicas.split(",", -1)).filter(node -> !node.contains("(")).count();
-        if (primaries >= Integer.parseInt(met.substring(met.indexOf('/') + 1))) {
-            return null;
-        }
-        return primaries > 0 ? SOME_PRIMARIES : ONLY_FALLBACKS;
+        return primaries < Integer.parseInt(met.substring(met.indexOf('/') + 1));
     }
 
     boolean isPartial() {

@@ -57,7 +57,7 @@ final class RingDiscovery {
 
     private CompletableFuture<Void> fetchRing(JsonNode cluster, @Nullable String authorization) {
         String region = nodes.region();
-        // Nodes before 0.4.0 reject the parameter.
+        // A node rejects a region that has no members, and a single region needs no name.
         boolean hasRegions =
                 cluster.path("members").findValuesAsText("region").stream().distinct().count() > 1;
         String query = hasRegions && region != null ? "?region=" + Request.escape(region) : "";

@@ -363,12 +363,7 @@ public final class StrongBucket<T> {
                         client.send(completeRequest.with(Request.ID_HEADER, client.requestId())),
                         response ->
                                 codec.withStoredType(
-                                        versioned(
-                                                key,
-                                                value,
-                                                value == null
-                                                        ? response.successful()
-                                                        : expiry.requireExpiryApplied(response)),
+                                        versioned(key, value, response.successful()),
                                         request.headers().get("Content-Type"))));
     }
 

@@ -10,7 +10,7 @@ import java.util.function.Function;
  * @param result what the writes returned, which is null for the update of a map
  * @param resent whether a write was sent again after an unknown outcome. A resend cancels the
  *     earlier attempts, but a reader may have seen one before. They can still take effect later in
- *     a cluster before 0.7, and in the cases that the manual lists under "Resent writes".
+ *     the cases that the manual lists under "Resent writes".
  */
 public record Tracked<R>(R result, boolean resent) {
 

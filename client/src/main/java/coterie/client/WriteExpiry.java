@@ -51,24 +51,6 @@ record WriteExpiry(@Nullable String ttl, @Nullable Instant expiresAt) {
         }
     }
 
-    /**
-     * Returns the response to a write, or throws if the write failed or was stored without its
-     * expiry. A node of version 0.2.0 silently ignores the expiry headers.
-     */
-    Response requireExpiryApplied(Response response) {
-        if (parseHeader(response.successful()).isEmpty()
-                && !equals(BUCKET_DEFAULT)
-                && !equals(NONE)) {
-            throw new CoterieException(
-                    response.status(),
-                    "unsupported",
-                    "the value was stored without its expiry, because the node is too old",
-                    true,
-                    null);
-        }
-        return response;
-    }
-
     private static Optional<Instant> parseHeader(Response response) {
         return Optional.ofNullable(response.header(HEADER)).map(Instant::parse);
     }

@@ -70,10 +70,8 @@ class ExactnessTest {
                 client.maps("b").get("k"));
         assertAllFail("there is no path", bucket.watch(seen), strong.watch(seen));
 
-        for (String field : List.of("'key':'k'}", "'detail':'there is no value under b/k'}")) {
-            store(NOT_FOUND + field);
-            assertThat(strong.get("k").join().value()).isEmpty();
-        }
+        store(NOT_FOUND + "'key':'k'}");
+        assertThat(strong.get("k").join().value()).isEmpty();
     }
 
     @Test

@@ -31,7 +31,6 @@ class PartialWriteTest {
     void onlyThePartialOneOfTwoEqualResultsIsMarked() {
         Versioned<String> partial = bucket(client).delete("k");
         node.headers.remove("Coterie-Partial");
-        assertThat(bucket(client).delete("k").isPartial()).isTrue();
         node.headers.remove("Coterie-Partial-Read");
 
         assertThat(bucket(client).delete("k"))

@@ -11,8 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * A program whose workers write and read keys of their own, and then delete, replace or keep them.
- * It prints each finished key, and exits if a call fails. It must also run with the client of
- * 0.5.0.
+ * It prints each finished key, and exits if a call fails.
  */
 final class OwnKeys {
 

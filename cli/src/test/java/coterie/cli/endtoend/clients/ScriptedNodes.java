@@ -250,10 +250,6 @@ final class ScriptedNodes {
             case "partial" -> partialWrite(request, "");
             case "partial:some-primaries", "partial:only-fallbacks", "partial:no-quorum" ->
                     partialWrite(request, response.substring("partial:".length()));
-            case "lacks-overlap" -> {
-                request.response().putHeader("Coterie-Partial-Read", "some-primaries");
-                respond(request, 200, "{\"status\":204,\"partialRead\":\"some-primaries\"}");
-            }
             case "full" -> problem(request, 507, "insufficient-storage", "not-applied");
             case "slow" -> {
                 waiting.add(request);
@@ -352,7 +348,7 @@ final class ScriptedNodes {
                         .formatted(cursor, cursor));
     }
 
-    /** Responds to a write, or to a batch of one. Nodes before 0.7.0 do not describe the read. */
+    /** Responds to a write, or to a batch of one. An empty read is not described. */
     private static void partialWrite(HttpServerRequest request, String read) {
         String fields = "\"status\":204,\"partial\":true";
         request.response().putHeader("Coterie-Partial", "true");
