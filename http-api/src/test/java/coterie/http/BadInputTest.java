@@ -85,6 +85,7 @@ public class BadInputTest {
                 "Coterie-R",
                 "quorum or all");
         assertProblem(api.put(path, "x", "Coterie-W:"), 400, "bad-request", "Coterie-W");
+        assertProblem(api.request("DELETE", path, "Coterie-R: al"), 400, "bad-request", "'al'");
         assertProblem(
                 api.request("GET", path, "Coterie-Quorum: soft"),
                 400,

@@ -127,7 +127,6 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         }
         // The commands stop parsing at the context, so these fields precede it.
         if (result.partialRead() != null) {
-            // Clients before 0.7.0 fail on this field, so reads and map updates omit it.
             if (result.written() != null) {
                 json.writeBooleanField("partial", true);
             }

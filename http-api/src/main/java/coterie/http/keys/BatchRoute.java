@@ -250,13 +250,7 @@ public record BatchRoute(
             String requestId = StrongKeyHeaders.requestId("id", fields.optional("id"));
             return route.keyOperations()
                     .parseMapUpdate(
-                            key,
-                            json,
-                            requestId,
-                            null,
-                            route.maxValueBytes(),
-                            fields.expiry(),
-                            false);
+                            key, json, requestId, route.maxValueBytes(), fields.expiry(), false);
         }
 
         private KeyWrite parseWrite(Key key, BatchBody.Entry entry) {

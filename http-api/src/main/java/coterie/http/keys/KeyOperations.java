@@ -121,7 +121,6 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             Key key,
             byte[] json,
             @Nullable String requestId,
-            @Nullable String contextToken,
             int maxBytes,
             Expiry expiry,
             boolean isForced) {
@@ -141,9 +140,6 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
         if (usesBucketTtl && !cluster.metadata().supports(ClusterVersion.V0_5)) {
             throw unsuitableForMaps(
                     key, "a ttl, which does not apply to maps until the upgrade is final");
-        }
-        if (usesBucketTtl && LegacyMapImport.matches(json, requestId, contextToken)) {
-            throw unsuitableForMaps(key, "a ttl, which does not apply to imported maps");
         }
         if (usesBucketTtl || !expiry.equals(Expiry.BUCKET_DEFAULT)) {
             VersionGate.require(cluster, ClusterVersion.V0_5, "the expiry of a map");

@@ -218,7 +218,6 @@ public final class KeyRoutes {
                                                 key,
                                                 json,
                                                 requestId,
-                                                options.context(),
                                                 contentReader.maxValueBytes(),
                                                 expiry,
                                                 isForced),

@@ -68,23 +68,14 @@ public record RequestHeaders(
         this(n, requiredReplicas, kind, context, timeoutNanos, overlaps, WriteOptions.DEFAULT);
     }
 
-    /**
-     * Adds the options of a write that may read first. An invalid R is ignored, as released clients
-     * expect.
-     */
+    /** Adds the options of a write that may read first. */
     RequestHeaders withWriteOptions(MultiMap headers) {
-        ReplicaCount r;
-        try {
-            r = parseReplicaCount(R, headers.get(R));
-        } catch (RequestRejectedException _) {
-            r = null;
-        }
         return with(
                 new WriteOptions(
                         n,
                         requiredReplicas,
                         kind,
-                        r,
+                        parseReplicaCount(R, HeaderValues.singleValue(headers, R)),
                         HeaderValues.parseBoolean(headers, OVERWRITE),
                         parseAttempt(HeaderValues.singleValue(headers, ATTEMPT))));
     }

@@ -260,13 +260,6 @@ public final class StrongKeyHeaders {
      */
     static Problem failedCondition(MultiMap headers, Key key, @Nullable Version currentVersion) {
         String match = headers.get(IF_MATCH);
-        if (currentVersion != null && "*".equals(match)) {
-            return Problem.of(
-                    ProblemCode.CONFLICT,
-                    "If-Match is *, but a replica of '"
-                            + key
-                            + "' runs version 0.2.0, which needs an ETag; nothing was written");
-        }
         return failedCondition(
                 match == null ? "If-None-Match is *" : "If-Match is " + match, key, currentVersion);
     }

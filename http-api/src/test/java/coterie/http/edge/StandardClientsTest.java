@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.strong.register.Version;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -15,9 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Requests as HTTP libraries, browsers and proxies send them. */
 class StandardClientsTest {
 
-    private final FakeStrongKeys strong = new FakeStrongKeys();
-
-    @AutoClose private final ApiServer api = new ApiServer(3, strong);
+    @AutoClose private final ApiServer api = new ApiServer(3, new FakeStrongKeys());
 
     @Test
     void plusMeansSpaceInQueryButNotInPath() {
@@ -58,12 +54,6 @@ class StandardClientsTest {
         assertThat(api.request("GET", key).header("Coterie-Version")).isEqualTo("c0ffee-1");
         assertThat(api.put(key, "2", "If-Match: W/\"c0ffee-1\"").status()).isEqualTo(204);
         assertThat(api.put(key, "3", "If-Match: W/\"c0ffee-1\"").status()).isEqualTo(412);
-    }
-
-    @Test
-    void ifMatchWildcardRejectedByOldNodeReturns409() {
-        strong.nextOutcome = new StrongOutcome.ConditionFailed(new Version(1, 1));
-        assertProblem(api.put("/v1/strong/b/k", "1", "If-Match: *"), 409, "conflict", "0.2.0");
     }
 
     @Test
