@@ -6,7 +6,6 @@ import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
-import coterie.cli.options.HiddenOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.StrongOptions;
 import java.util.HashMap;
@@ -23,7 +22,6 @@ import picocli.CommandLine.Mixin;
                     + " instead that earlier values may survive: repeat it once the cluster is safe."
         },
         footer = "coterie delete cities zurich",
-        modelTransformer = HiddenOptions.IfAbsent.class,
         mixinStandardHelpOptions = true)
 public final class DeleteCommand implements Subcommand {
 

@@ -5,8 +5,8 @@ import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
-import coterie.cli.options.HiddenOptions;
 import coterie.cli.options.KeyParameters;
+import coterie.cli.options.RemovedOption;
 import coterie.cli.options.StrongOptions;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
         name = "touch",
         description = "Changes the expiry of a key's value.",
         footer = "coterie touch sessions ann --ttl 30m",
-        modelTransformer = HiddenOptions.IfAbsent.class,
+        modelTransformer = RemovedOption.IfAbsent.class,
         mixinStandardHelpOptions = true)
 public final class TouchCommand implements Subcommand {
     @Spec

@@ -6,7 +6,7 @@ import coterie.cli.api.Retries;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
-import coterie.cli.options.HiddenOptions;
+import coterie.cli.options.RemovedOption;
 import coterie.cli.options.StrongOptions;
 import coterie.config.FileProblem;
 import java.io.IOException;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
                     + " interrupted import can be repeated."
         },
         footer = "coterie import people people.csv --key-field id",
-        modelTransformer = HiddenOptions.Context.class,
+        modelTransformer = RemovedOption.Context.class,
         mixinStandardHelpOptions = true)
 public final class ImportCommand implements Subcommand {
 
@@ -51,7 +51,6 @@ public final class ImportCommand implements Subcommand {
                     "--r",
                     "--w",
                     "--quorum",
-                    "--context",
                     "--session",
                     "--timeout-ms");
 

@@ -138,7 +138,9 @@ class StrongKeyCommandsTest {
             String expected = option + " cannot be combined with --strong";
             assertUsageError(runStrong("put", "b", "k", "x", option, "1"), expected);
             assertUsageError(runStrong("delete", "b", "k", option, "1"), expected);
-            assertUsageError(runStrong("import", "b", "no-file", option, "1"), expected);
+            if (!option.equals("--context")) {
+                assertUsageError(runStrong("import", "b", "no-file", option, "1"), expected);
+            }
         }
         assertUsageError(
                 runStrong("export", "b", "--r", "1"), "--r cannot be combined with --strong");
@@ -148,6 +150,14 @@ class StrongKeyCommandsTest {
         assertUsageError(
                 runStrong("put", "b", "k", "x", "--if-absent", "--if-version", "1-1"),
                 "--if-version and --if-absent cannot be combined");
+    }
+
+    @Test
+    void inheritedOptionsThatCannotApplyAreUnknown() {
+        assertThat(run("import", "b", "no-file", "--context=x").err())
+                .contains("unknown option '--context");
+        assertThat(runStrong("touch", "b", "k", "--ttl=1h", "--if-absent").err())
+                .contains("unknown option '--if-absent'");
     }
 
     private static void assertUsageError(CliResult result, String message) {
