@@ -48,6 +48,8 @@
         <aws-sdk.version>2.59.7</aws-sdk.version>
         <caffeine.version>3.2.4</caffeine.version>
         <commons-compress.version>1.28.0</commons-compress.version>
+        <!-- The version that Commons Compress asks for. -->
+        <commons-io.version>2.20.0</commons-io.version>
         <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
         <errorprone.version>2.50.0</errorprone.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -249,6 +251,11 @@
                         <artifactId>commons-codec</artifactId>
                     </exclusion>
                 </exclusions>
+            </dependency>
+            <dependency>
+                <groupId>commons-io</groupId>
+                <artifactId>commons-io</artifactId>
+                <version>${commons-io.version}</version>
             </dependency>
             <dependency>
                 <groupId>info.picocli</groupId>

@@ -7,6 +7,8 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.CharConversionException;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.zip.CRC32;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
+import org.apache.commons.io.input.BrokenInputStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -113,8 +116,9 @@ class ConcatenatedGzipInputStreamTest {
                 assertThatThrownBy(() -> records(truncated))
                         .as("the first %s bytes", length)
                         .isInstanceOf(CharConversionException.class)
+                        // The first byte of a header does not tell a member from other data.
                         .hasMessageContaining(
-                                "ends inside its member " + (length < first.length ? 1 : 2));
+                                length == first.length + 1 ? "is corrupt" : "may be truncated");
             }
         }
     }
@@ -125,11 +129,22 @@ class ConcatenatedGzipInputStreamTest {
         byte[] plainText = "{\"id\":9}\n".getBytes(StandardCharsets.UTF_8);
         assertThatThrownBy(() -> records(concat(first, plainText)))
                 .hasMessage(
-                        "line 3, column 1: the gzip file is corrupt in its member 2: it has no gzip header");
+                        "line 3, column 1: the gzip file is corrupt: Unexpected data after a valid .gz stream.");
         byte[] corrupt = first.clone();
         corrupt[first.length - 5] ^= 1;
-        assertThatThrownBy(() -> records(corrupt)).hasMessageContaining("its checksum is wrong");
+        assertThatThrownBy(() -> records(concat(first, corrupt)))
+                .hasMessageStartingWith("line 3, column 1: the gzip file is corrupt")
+                .hasMessageContaining("CRC32");
         assertThatThrownBy(() -> records(Arrays.copyOf(first, first.length - 8)))
                 .hasMessageStartingWith("line 3, column 1: the gzip file ends inside");
+    }
+
+    @Test
+    void readErrorIsNotReportedAsCorruption() throws IOException {
+        IOException failure = new IOException("Input/output error");
+        InputStream start = new ByteArrayInputStream(gzip(FIRST), 0, 5);
+        InputStream file = new SequenceInputStream(start, new BrokenInputStream(() -> failure));
+
+        assertThatThrownBy(() -> new LookaheadReader(file)).isSameAs(failure);
     }
 }
