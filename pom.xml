@@ -48,8 +48,9 @@
         <aws-sdk.version>2.59.7</aws-sdk.version>
         <caffeine.version>3.2.4</caffeine.version>
         <commons-compress.version>1.28.0</commons-compress.version>
-        <!-- The version that Commons Compress asks for. -->
+        <!-- These two must agree with Commons Compress on Commons IO and Commons Lang. -->
         <commons-io.version>2.20.0</commons-io.version>
+        <commons-text.version>1.14.0</commons-text.version>
         <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
         <errorprone.version>2.50.0</errorprone.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -256,6 +257,11 @@
                 <groupId>commons-io</groupId>
                 <artifactId>commons-io</artifactId>
                 <version>${commons-io.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.apache.commons</groupId>
+                <artifactId>commons-text</artifactId>
+                <version>${commons-text.version}</version>
             </dependency>
             <dependency>
                 <groupId>info.picocli</groupId>

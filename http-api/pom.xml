@@ -61,6 +61,10 @@
             <groupId>ch.qos.logback</groupId>
             <artifactId>logback-classic</artifactId>
         </dependency>
+        <dependency>
+            <groupId>org.apache.commons</groupId>
+            <artifactId>commons-text</artifactId>
+        </dependency>
         <!-- For bcrypt; it has no other Spring dependencies. -->
         <dependency>
             <groupId>org.springframework.security</groupId>
