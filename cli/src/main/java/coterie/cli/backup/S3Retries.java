@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.function.LongSupplier;
+import software.amazon.awssdk.retries.api.BackoffStrategy;
 
 /**
  * Repeats requests during an outage of S3. The SDK's own retries are silent, have no time limit,
@@ -13,8 +14,9 @@ final class S3Retries {
 
     static final Duration MAX_OUTAGE = Duration.ofMinutes(10);
 
-    private static final Duration FIRST_DELAY = Duration.ofMillis(100);
-    private static final Duration MAX_DELAY = Duration.ofSeconds(15);
+    private static final BackoffStrategy BACKOFF =
+            BackoffStrategy.exponentialDelayWithoutJitter(
+                    Duration.ofMillis(100), Duration.ofSeconds(15));
 
     private final LongSupplier nanos;
     private final Sleeper sleeper;
@@ -72,12 +74,8 @@ final class S3Retries {
     }
 
     private void backOff(int attempt) {
-        double millis =
-                Math.min(
-                        (double) MAX_DELAY.toMillis(),
-                        Math.scalb((double) FIRST_DELAY.toMillis(), attempt - 1));
         try {
-            sleeper.sleep(Duration.ofMillis((long) millis));
+            sleeper.sleep(BACKOFF.computeDelay(attempt + 1));
         } catch (InterruptedException _) {
             hasGivenUp = true;
             throw new CancellationException("interrupted");
