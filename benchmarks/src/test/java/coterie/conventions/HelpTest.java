@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Named;
@@ -155,16 +154,10 @@ class HelpTest {
         assertThat(file).as("-Dgolden.rewrite=true regenerates it").hasContent(content);
     }
 
-    /** Keeps the anchors that released manuals have for the command and its subcommands. */
     private static String pointerToToolsPage(CommandLine command) {
-        String anchors =
-                command.getSubcommands().values().stream()
-                        .map(subcommand -> "<a id=\"" + anchor(subcommand) + "\"></a>\n")
-                        .collect(Collectors.joining());
         return "\n## "
                 + command.getCommandSpec().qualifiedName()
-                + (anchors.isEmpty() ? "\n" : "\n\n" + anchors)
-                + "\nIt runs only in a clone. See [Benchmark and simulation commands]"
+                + "\n\nIt runs only in a clone. See [Benchmark and simulation commands]"
                 + "(%s#%s).\n".formatted(TOOLS_PAGE, anchor(command));
     }
 

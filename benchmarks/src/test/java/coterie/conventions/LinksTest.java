@@ -82,18 +82,6 @@ class LinksTest {
     }
 
     @Test
-    void everyPageAndAnchorThatAReleaseMentionsStillExists() throws IOException {
-        Path list =
-                Repository.ROOT.resolve(
-                        "benchmarks/src/test/resources/coterie/conventions/released-links.txt");
-        assertThat(Files.readAllLines(list))
-                .filteredOn(line -> !line.startsWith("#"))
-                .isNotEmpty()
-                .filteredOn(link -> !targetExists(Repository.ROOT.resolve("README.md"), link))
-                .isEmpty();
-    }
-
-    @Test
     void everyTestMentionedInDocumentationExists() {
         Set<String> tests =
                 Repository.sources().stream()

@@ -346,7 +346,7 @@ public final class Server {
         }
         LifecycleSteps.await(
                 transport.start(
-                        interceptor.wrapIncoming(identity.id(), removalWatcher),
+                        removalWatcher,
                         stores::incarnations,
                         () -> node.topology().epoch(),
                         node.memory().messages()),

@@ -1,7 +1,6 @@
 package coterie.server;
 
 import coterie.replication.shard.Environment;
-import coterie.replication.shard.PeerListener;
 import coterie.ring.NodeId;
 import coterie.storage.Mailbox;
 
@@ -24,10 +23,5 @@ public interface TransportInterceptor {
      */
     default Environment wrapOutgoing(NodeId self, Environment transport, Mailbox mailbox) {
         return transport;
-    }
-
-    /** Returns the listener through which the node receives messages. */
-    default PeerListener wrapIncoming(NodeId self, PeerListener node) {
-        return node;
     }
 }

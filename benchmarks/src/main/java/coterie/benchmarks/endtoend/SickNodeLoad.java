@@ -30,7 +30,7 @@ final class SickNodeLoad implements AutoCloseable {
     private static final int KEYS = 3_000;
     private static final List<ConsistencySettings> SETTINGS =
             List.of(
-                    ConsistencySettings.DEFAULTS,
+                    ConsistencySettings.DEFAULTS.with(ConsistencySettings.Setting.quorum, "sloppy"),
                     ConsistencySettings.DEFAULTS.with(ConsistencySettings.Setting.quorum, "strict"),
                     ConsistencySettings.DEFAULTS.withStrong(true));
 
