@@ -114,7 +114,7 @@ class MonitoringTest {
     }
 
     @Test
-    void promtoolAcceptsTheQueriesAndWarnsOnlyAboutLegacyMetricNames() throws Exception {
+    void promtoolAcceptsTheQueriesAndTheMetricNames() throws Exception {
         Shell shell = new Shell(directory);
         shell.assumeInstalled("promtool");
         var rules =
@@ -138,7 +138,6 @@ class MonitoringTest {
                         shell.run("promtool check metrics <metrics || [ $? = 3 ]")
                                 .lines()
                                 .filter(line -> line.startsWith("coterie_")))
-                .isNotEmpty()
-                .allMatch(line -> metrics.contains("\n" + line.split(" ", 2)[0] + "_total "));
+                .isEmpty();
     }
 }
