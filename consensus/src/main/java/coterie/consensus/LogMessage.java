@@ -19,11 +19,6 @@ public interface LogMessage {
      */
     boolean isVoteRequest();
 
-    /** Whether the sender wants to become the leader. */
-    default boolean isCampaign() {
-        return false;
-    }
-
     /**
      * Whether the message only asks for chosen entries, and so need not wait for earlier writes.
      */

@@ -273,11 +273,15 @@ final class RouteTable {
         routes.at("/v1/cluster/continue", on(POST, ADMIN, whenReady(members::continueWithout)));
         routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whenReady(members::acceptLoss)));
         UpgradeRoutes upgrade =
-                new UpgradeRoutes(dependencies.cluster(), dependencies.changes(), proposer);
+                new UpgradeRoutes(
+                        dependencies.cluster(),
+                        dependencies.changes(),
+                        proposer,
+                        dependencies.gate());
         routes.at(
                 "/v1/cluster/upgrade",
                 on(GET, STATUS, withoutQueryParameters(upgrade::get)),
-                on(POST, ADMIN, whenReady(withoutQueryParameters(upgrade::makeFinal))));
+                on(POST, ADMIN, routing.inSameCluster(withoutQueryParameters(upgrade::makeFinal))));
 
         TokenRoutes tokens =
                 new TokenRoutes(dependencies.cluster(), proposer, dependencies.access());

@@ -3,7 +3,6 @@ package coterie.replication;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
@@ -62,9 +61,7 @@ final class BucketChange {
 
     private void clearEarlierNIfEmpty(ClusterMetadata state, Runnable onDone) {
         String bucket = command.bucket();
-        if ((command instanceof Command.RemoveBucket && !state.supports(ClusterVersion.V0_7))
-                || !state.bucket(bucket).quorumChange().isInProgress()
-                || !state.supports(ClusterVersion.V0_5)) {
+        if (!state.bucket(bucket).quorumChange().isInProgress()) {
             onDone.run();
             return;
         }

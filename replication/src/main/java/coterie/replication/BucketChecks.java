@@ -2,7 +2,6 @@ package coterie.replication;
 
 import coterie.replication.api.ReportService.Report;
 import coterie.replication.membership.MetadataLog;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.report.MemberReportService;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -20,7 +19,7 @@ import java.util.regex.Pattern;
 
 /**
  * Serves a member's checks for a {@link BucketChange} or a {@link HintDrain}. They travel as topics
- * of reports, which an older release rejects as unsupported.
+ * of reports.
  */
 final class BucketChecks implements MemberReportService.CheckHandler {
 
@@ -31,8 +30,8 @@ final class BucketChecks implements MemberReportService.CheckHandler {
     static final String DRAINED = "drained:";
 
     /**
-     * With a bucket: the node has no record of its ordinary keys, not even a tombstone. From
-     * cluster version 0.7, where another proof can follow, it has no hints either.
+     * With a bucket: the node has no record of its ordinary keys, not even a tombstone, and no
+     * hints.
      */
     static final String EMPTY = "empty:";
 
@@ -159,7 +158,6 @@ final class BucketChecks implements MemberReportService.CheckHandler {
 
     private static boolean mayHaveUnseenKeys(ShardContext shard, KeyRange keys) {
         return shard.trust().claimFor(keys.partition(), keys.bucket()).mayBeLost()
-                || (shard.rings().metadata().supports(ClusterVersion.V0_7)
-                        && !shard.engine().hintBacklogs().isEmpty());
+                || !shard.engine().hintBacklogs().isEmpty();
     }
 }

@@ -54,7 +54,9 @@ final class EpochFilter {
     void admit(NodeId from, PeerRequest<?> request) {
         Epoch localEpoch = shard.epoch();
         long epochsAhead = request.epoch().value() - localEpoch.value();
-        if (epochsAhead == 0 || request.acceptsAnyEpoch() || isDuplicate(from, request)) {
+        if (shard.rings().metadata().needsMigration()) {
+            reject(from, request, Reason.NOT_READY);
+        } else if (epochsAhead == 0 || request.acceptsAnyEpoch() || isDuplicate(from, request)) {
             serve(from, request, epochsAhead);
         } else if (epochsAhead < -1) {
             reject(from, request, Reason.OTHER_EPOCH);
@@ -95,7 +97,9 @@ final class EpochFilter {
     }
 
     private void reject(NodeId from, PeerRequest<?> request, Reason reason) {
-        shard.recordEvent(Event.STALE_EPOCH_REJECTED);
+        if (reason != Reason.NOT_READY) {
+            shard.recordEvent(Event.STALE_EPOCH_REJECTED);
+        }
         if (request instanceof WriteRequest.ForwardWrite write) {
             coordinator.rejectForwarded(from, write, reason);
         } else {

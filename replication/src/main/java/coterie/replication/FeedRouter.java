@@ -59,7 +59,7 @@ final class FeedRouter implements ChangeFeeds {
                         (filter.forRegisters() ? strongReaders : ordinaryReaders).get(index),
                         listener);
         if (filter.forRegisters()) {
-            strongKeys.post(shard, _ -> poll.start(), listener);
+            strongKeys.post(shard, _ -> poll.start());
         } else {
             shard.post(poll::start);
         }
@@ -101,8 +101,7 @@ final class FeedRouter implements ChangeFeeds {
                     shards.of(key),
                     strongShard ->
                             strongShard.readAtLeast(
-                                    key, row.stamp(), timeoutNanos, listener::accept),
-                    listener);
+                                    key, row.stamp(), timeoutNanos, listener::accept));
         } else {
             ordinaryKeys.get(
                     new GetRequest(

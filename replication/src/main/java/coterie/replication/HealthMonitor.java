@@ -1,8 +1,6 @@
 package coterie.replication;
 
 import coterie.replication.api.Health;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.NodeMessage.HealthMessage;
 import coterie.replication.transport.message.NodeMessage.HealthMessage.HealthReport;
@@ -81,8 +79,9 @@ final class HealthMonitor {
             return;
         }
         boolean isStarting =
-                !(shard.mayServeStrict() && shard.isRollbackCheckDone())
-                        && shard.environment().nanos() - deadline < 0;
+                node.awaitsMigration()
+                        || (!(shard.mayServeStrict() && shard.isRollbackCheckDone())
+                                && shard.environment().nanos() - deadline < 0);
         lifecycle = isStarting ? Health.STARTING : Health.HEALTHY;
         updateOwnHealth(false);
         if (isStarting) {
@@ -121,13 +120,10 @@ final class HealthMonitor {
         return sorted.length == 0 ? Long.MAX_VALUE : sorted[sorted.length / 2];
     }
 
-    /** The connected members, once all of them know health messages. */
+    /** The connected members. */
     private Stream<NodeId> peers() {
-        ClusterMetadata metadata = node.metadata();
-        return metadata.supports(ClusterVersion.V0_5)
-                ? metadata.membership().states().keySet().stream()
-                        .filter(member -> !member.equals(node.self()) && shard.canSendTo(member))
-                : Stream.empty();
+        return node.metadata().membership().states().keySet().stream()
+                .filter(member -> !member.equals(node.self()) && shard.canSendTo(member));
     }
 
     private Health ownHealth() {

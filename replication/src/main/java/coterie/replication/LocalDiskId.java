@@ -2,7 +2,6 @@ package coterie.replication;
 
 import coterie.replication.membership.DiskRegistry;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.DiskIdAssignment;
 import coterie.ring.Epoch;
 import coterie.storage.StorageEngine;
@@ -68,8 +67,7 @@ final class LocalDiskId {
     /** An unregistered disk has never voted, so a new id costs it nothing. */
     private boolean canKeepId() {
         ClusterMetadata metadata = firstShard.context().rings().metadata();
-        return metadata.supports(ClusterVersion.V0_6)
-                && metadata.strong().disks().containsKey(firstShard.context().self());
+        return metadata.strong().disks().containsKey(firstShard.context().self());
     }
 
     /**
@@ -91,8 +89,10 @@ final class LocalDiskId {
     }
 
     /** See {@link DiskRegistry#requestStrongKeys}. */
-    boolean requestStrongKeys() {
-        return registry != null && registry.requestStrongKeys();
+    void requestStrongKeys() {
+        if (registry != null) {
+            registry.requestStrongKeys();
+        }
     }
 
     /**

@@ -7,12 +7,10 @@ import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.RingController;
 import coterie.replication.membership.RingPort;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.NodeId;
-import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -97,8 +95,8 @@ sealed interface MetadataControl extends ClusterChanges {
         }
 
         @Override
-        public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
-            return log.allSupport(version, deadMembers);
+        public boolean mayUpgrade() {
+            return log.mayUpgrade();
         }
 
         @Override

@@ -17,7 +17,6 @@ import coterie.replication.membership.MetadataLogView;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.RingController;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.rollback.Refusal;
@@ -87,7 +86,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     private final ChangeFeeds feeds;
     private final PeerListener peerListener;
     private volatile View view;
-    private volatile Epoch adoptedEpoch;
+    private volatile ClusterMetadata adopted;
     private volatile Consumer<NodeId> memberListener = _ -> {};
     private volatile Consumer<Refusal> refusalListener = _ -> {};
 
@@ -130,7 +129,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
             @Nullable RollbackInputs rollbackInputs) {
         this.self = self;
         this.view = View.of(metadata);
-        this.adoptedEpoch = metadata.membership().epoch();
+        this.adopted = metadata;
         this.partitioner = metadata.membership().ring().partitioner();
         this.settings = settings;
         this.memory = new NodeMemory(settings.maxRecordMemoryBytes());
@@ -158,9 +157,9 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                         ? null
                         : new RollbackGuard(
                                 rollbackInputs, environment, shardGroup, () -> topology().epoch());
-        CollectionSupportCheck collectionSupport = new CollectionSupportCheck(this, shards);
-        this.ordinaryKeys = new OrdinaryKeyRouter(this, shards, collectionSupport);
-        this.strongKeys = new StrongKeyRouter(this, shards, collectionSupport, diskId);
+
+        this.ordinaryKeys = new OrdinaryKeyRouter(this, shards);
+        this.strongKeys = new StrongKeyRouter(this, shards, diskId);
         this.feeds = new FeedRouter(shards, ordinaryKeys, strongKeys);
         this.peerListener =
                 new PeerMessageRouter(shards, reachability, healthMonitor, control, rollbackGuard);
@@ -279,8 +278,8 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     @Override
-    public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
-        return control.allSupport(version, deadMembers);
+    public boolean mayUpgrade() {
+        return control.mayUpgrade();
     }
 
     @Override
@@ -367,14 +366,23 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
             if (shardIndex + 1 < shards.size()) {
                 adopt(metadata, shardIndex + 1);
             } else {
-                adoptedEpoch = metadata.membership().epoch();
+                adopted = metadata;
             }
         });
     }
 
     /** The epoch that all shards have adopted, including their in-flight requests. */
     public Epoch adoptedEpoch() {
-        return adoptedEpoch;
+        return adopted.membership().epoch();
+    }
+
+    /**
+     * Whether the node waits for its cluster to leave a version at which it does not serve.
+     * Meanwhile it runs only the metadata log, failure detection and the rollback check. Its shards
+     * refuse requests, and store nothing that the old release could not read.
+     */
+    public boolean awaitsMigration() {
+        return adopted.needsMigration();
     }
 
     /**

@@ -64,6 +64,9 @@ public final class NodeRepair {
 
     /** Runs on the first shard's mailbox. */
     void onMetadataChanged() {
+        if (shards.first().awaitsMigration()) {
+            return;
+        }
         changeDrain.onMetadataChanged();
         if (changeDriver != null) {
             changeDriver.onMetadataChanged();

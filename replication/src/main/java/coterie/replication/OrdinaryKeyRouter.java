@@ -11,31 +11,24 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
 
 /** Passes each request for ordinary keys to the coordinator of the responsible shard. */
-record OrdinaryKeyRouter(
-        ClusterView cluster, Shards shards, CollectionSupportCheck collectionSupport)
-        implements KeyValueStore {
+record OrdinaryKeyRouter(ClusterView cluster, Shards shards) implements KeyValueStore {
 
     @Override
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
         Shard shard = shards.of(request.key());
-        if (collectionSupport.checkBucket(request.key().bucket(), listener)) {
-            shard.post(() -> shard.coordinator().get(request, listener));
-        }
+        shard.post(() -> shard.coordinator().get(request, listener));
     }
 
     @Override
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
         Shard shard = shards.of(request.key());
-        if (collectionSupport.checkBucket(request.key().bucket(), listener)) {
-            shard.post(() -> shard.coordinator().put(request, listener));
-        }
+        shard.post(() -> shard.coordinator().put(request, listener));
     }
 
     @Override
@@ -44,7 +37,7 @@ record OrdinaryKeyRouter(
         Shard shard = shards.of(key);
         if (!cluster.topology().hasMember(member)) {
             shard.post(() -> listener.accept(new Failure.UnknownMember(member)));
-        } else if (collectionSupport.checkBucket(key.bucket(), listener)) {
+        } else {
             shard.post(() -> shard.coordinator().readReplica(key, member, timeoutNanos, listener));
         }
     }
@@ -52,28 +45,19 @@ record OrdinaryKeyRouter(
     @Override
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
         Shard shard = shards.of(request);
-        if (collectionSupport.checkBucket(request.bucket(), listener)) {
-            shard.post(() -> shard.scans().list(request, listener));
-        }
+        shard.post(() -> shard.scans().list(request, listener));
     }
 
     @Override
     public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
         Shard shard = shards.of(request);
-        if (collectionSupport.checkSupported(listener)) {
-            shard.post(() -> shard.scans().range(request, listener));
-        }
+        shard.post(() -> shard.scans().range(request, listener));
     }
 
     @Override
     public void dropLostRanges(String bucket, long timeoutNanos, Runnable onDone) {
         Shard shard = shards.first();
-        // An older release would accept the losses of all buckets.
-        shard.post(
-                cluster.metadata().supports(ClusterVersion.V0_7)
-                        ? () ->
-                                LossAcceptance.start(
-                                        shard.context(), bucket, timeoutNanos, _ -> onDone.run())
-                        : onDone);
+        shard.post(() ->
+                LossAcceptance.start(shard.context(), bucket, timeoutNanos, _ -> onDone.run()));
     }
 }

@@ -3,7 +3,6 @@ package coterie.replication;
 import coterie.consensus.LogSlot;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.repair.ReplicaCountRaiser.Goal;
 import coterie.replication.shard.ShardContext;
 import java.util.Map;
@@ -52,7 +51,7 @@ final class QuorumChangeDrain {
         }
         isBusy = true;
         draining.putAll(goals);
-        if (log == null || !metadata.supports(ClusterVersion.V0_5)) {
+        if (log == null) {
             awaitHints(shard.environment().nanos());
         } else {
             awaitRequests(log.nextSlot());
@@ -60,7 +59,7 @@ final class QuorumChangeDrain {
     }
 
     private boolean endsChanges() {
-        return log != null && shard.rings().metadata().supports(ClusterVersion.V0_7);
+        return log != null;
     }
 
     private void awaitRequests(LogSlot nextSlot) {

@@ -3,7 +3,6 @@ package coterie.replication;
 import coterie.replication.api.QuorumChange;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.ReplicaCountRaiser.Goal;
 import coterie.replication.shard.PeerCall;
@@ -49,7 +48,7 @@ final class QuorumChangeDriver {
     private void beginTurn() {
         ClusterMetadata metadata = shard.rings().metadata();
         Set<String> buckets = Goal.allIn(metadata).keySet();
-        isBusy = !buckets.isEmpty() && metadata.supports(ClusterVersion.V0_7);
+        isBusy = !buckets.isEmpty();
         if (isBusy) {
             visitNext(buckets.iterator());
         }

@@ -3,7 +3,6 @@ package coterie.replication;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.StartupProposals;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.rollback.PurgeWatermark;
 import coterie.replication.rollback.Refusal;
@@ -129,10 +128,9 @@ public final class RemovalGuard implements PeerListener {
         return metadata.directories().currentOf(node.self()) == directory.value();
     }
 
-    /** Whether the cluster records data directories, but not yet this one. */
+    /** Whether the metadata does not name this directory yet. */
     public boolean isRegistrationPending() {
-        ClusterMetadata metadata = node.metadata();
-        return metadata.supports(ClusterVersion.V0_7) && !isRegistered(metadata);
+        return !isRegistered(node.metadata());
     }
 
     private void checkDirectory(ClusterMetadata metadata) {
@@ -141,7 +139,7 @@ public final class RemovalGuard implements PeerListener {
         } else if (isRegistered(metadata)) {
             // A recovery of the metadata log can lose the registration.
             isRegistering = false;
-        } else if (!isRegistering && !isStopped && metadata.supports(ClusterVersion.V0_7)) {
+        } else if (!isRegistering && !isStopped && !metadata.needsMigration()) {
             isRegistering = true;
             // The log may still be applying a command.
             firstShard

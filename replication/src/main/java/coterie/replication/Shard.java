@@ -123,8 +123,19 @@ public final class Shard {
         this.indexer = new FeedIndexer(context);
     }
 
-    /** Starts the shard's background tasks. */
+    /** Starts the shard's background tasks, or leaves that to the end of the migration. */
     void start() {
+        if (!awaitsMigration()) {
+            startTasks();
+        }
+    }
+
+    /** See {@link Node#awaitsMigration}. */
+    boolean awaitsMigration() {
+        return context.rings().metadata().needsMigration();
+    }
+
+    private void startTasks() {
         context.pauses().start();
         strongShard.start();
         hintDelivery.start();
@@ -135,7 +146,7 @@ public final class Shard {
         tombstoneCollector.start();
         scrub.start();
         transfers.start();
-        expiry.startIfSupported();
+        expiry.start();
         indexer.reconcile();
     }
 
@@ -145,6 +156,12 @@ public final class Shard {
      * @param metadata must not be older than the current metadata
      */
     public void adopt(ClusterMetadata metadata) {
+        if (metadata.needsMigration()) {
+            return;
+        }
+        if (awaitsMigration()) {
+            startTasks();
+        }
         ClusterMetadata before = context.rings().metadata();
         if (!context.rings().adopt(metadata)) {
             strongShard.onMetadataChanged();
@@ -162,10 +179,10 @@ public final class Shard {
         }
         context.trust().onMetadataChanged(before);
         coordinator.readChecks().onMetadataChanged(before, metadata);
-        corruptRecords.legacyGuard().onMetadataChanged(before);
+
         replicaCountRaiser.reconcile();
         missedChangeRepair.reconcile();
-        expiry.startIfSupported();
+
         indexer.reconcile();
     }
 
@@ -227,18 +244,13 @@ public final class Shard {
         if (request.bucket() == null) {
             corruptRecords.acceptLoss();
         }
-        context.trust()
-                .acceptMarkedLosses(
-                        request.bucket(),
-                        isAccepted ->
-                                context.reply(
-                                        from,
-                                        isAccepted
-                                                ? reply
-                                                : new PeerReply.Refused(
-                                                        request.id(),
-                                                        context.epoch(),
-                                                        PeerReply.Reason.DATA_LOST)));
+        // A report of a lost range that is still in flight would undo the acceptance.
+        context.reply(
+                from,
+                context.trust().hasUnreportedLoss()
+                        ? new PeerReply.Refused(
+                                request.id(), context.epoch(), PeerReply.Reason.DATA_LOST)
+                        : reply);
     }
 
     /** Handles the reply to a request that this shard sent. */
@@ -254,6 +266,9 @@ public final class Shard {
     }
 
     void onMemberReachable(NodeId member) {
+        if (awaitsMigration()) {
+            return;
+        }
         hintDelivery.onPeerReachable(member);
         antiEntropy.onPeerReachable();
         ordinaryLag.onMemberReachable(member);
@@ -271,8 +286,10 @@ public final class Shard {
     }
 
     void startRepairRound(int round) {
-        antiEntropy.startRound(round);
-        strongShard.startRepairRound();
+        if (!awaitsMigration()) {
+            antiEntropy.startRound(round);
+            strongShard.startRepairRound();
+        }
     }
 
     public void onDisconnected(NodeId peer) {

@@ -3,7 +3,6 @@ package coterie.replication;
 import coterie.replication.api.Health;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.RingPort;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.replication.repair.TombstoneCollector;
 import coterie.replication.repair.hint.HintAges;
@@ -45,6 +44,10 @@ final class ShardGroup implements RingPort, RollbackPort {
 
     @Override
     public @Nullable TransferStatus transfers() {
+        // Shards that have not started would report that they have nothing left to fetch.
+        if (node.awaitsMigration()) {
+            return null;
+        }
         TransferStatus sum = TransferStatus.idle(node.adoptedEpoch());
         for (TransferStatus status : node.transfers()) {
             if (!status.epoch().equals(sum.epoch())) {
@@ -90,11 +93,6 @@ final class ShardGroup implements RingPort, RollbackPort {
     @Override
     public boolean isRemoved(NodeId member) {
         return node.metadata().membership().states().get(member) == MemberState.REMOVED;
-    }
-
-    @Override
-    public boolean areAllMembersWitnesses() {
-        return node.metadata().supports(ClusterVersion.V0_2);
     }
 
     @Override

@@ -75,7 +75,7 @@ public final class StartupReads {
 
     private void beginRound() {
         // Without a lease every read would fail, and count in the metrics.
-        if (!shard.mayServeStrict()) {
+        if (!shard.mayServeStrict() || firstShard.awaitsMigration()) {
             shard.environment().schedule(BACKOFF.maxDelayNanos(1), this::beginRound);
             return;
         }

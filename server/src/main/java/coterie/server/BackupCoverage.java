@@ -4,7 +4,6 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -123,12 +122,7 @@ final class BackupCoverage {
         if (lacksRegion) {
             return true;
         }
-        // Before version 0.7, an earlier n does not mean that a change is in progress.
-        Map<Integer, ReplicaCount> settings =
-                new HashMap<>(
-                        metadata.supports(ClusterVersion.V0_7)
-                                ? bucket.quorumChange().earlierW()
-                                : Map.of());
+        Map<Integer, ReplicaCount> settings = new HashMap<>(bucket.quorumChange().earlierW());
         // An earlier w under the current n is the lower one.
         settings.putIfAbsent(bucket.n(), bucket.w());
         return settings.entrySet().stream()

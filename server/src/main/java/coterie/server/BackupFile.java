@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.config.FileProblem;
 import coterie.consensus.Snapshot;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.membership.paxos.PaxosLog;
+import coterie.replication.migration.StoredMetadata;
 import coterie.ring.ClusterId;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.core.ShardCopy;
@@ -143,7 +143,7 @@ public record BackupFile(
                     path,
                     Manifest.parse(json),
                     metadataLog,
-                    MetadataCodec.decodeState(metadataLog.state().toArray()));
+                    StoredMetadata.decode(metadataLog.state().toArray()));
         } catch (IOException | MalformedException e) {
             throw incompleteBackupError(path, e);
         }

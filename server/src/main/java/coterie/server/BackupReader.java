@@ -7,7 +7,6 @@ import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.Item;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.transaction.TransactionRecordDecoder;
 import coterie.ring.Key;
@@ -109,9 +108,7 @@ public final class BackupReader implements AutoCloseable {
     public static BackupReader open(List<BackupFile> backups, Path work, LongConsumer progress)
             throws IOException {
         BackupReader reader = new BackupReader(backups, work);
-        if (reader.metadata.supports(ClusterVersion.V0_4)) {
-            NativeCode.loadZstd(work);
-        }
+        NativeCode.loadZstd(work);
         try {
             reader.scan(progress);
             return reader;

@@ -11,8 +11,8 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
-import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.membership.paxos.PaxosLog;
+import coterie.replication.migration.StoredMetadata;
 import coterie.replication.rollback.RunHistory;
 import coterie.replication.transport.PeerAuthenticator;
 import coterie.ring.ClusterId;
@@ -139,7 +139,7 @@ record Bootstrap(
                 metadata != null
                         && directory.mayTakeOver()
                         && storedLog.initialMembers().containsKey(identity.id())
-                        && mayBeForming(metadata);
+                        && StoredMetadata.mayBeForming(metadata);
         Bootstrap resumed =
                 new Bootstrap(clusterId, storedLog, partitioner, false, isBootstrapping, isNew);
         if (metadata == null) {
@@ -200,14 +200,6 @@ record Bootstrap(
     /** {@link InitialMember} raises the directory's format ahead of the cluster's version. */
     private static boolean hasNotFormed(LockedDirectory directory, ClusterMetadata metadata) {
         return directory.hasLatestFormat() && !metadata.supports(ClusterVersion.LATEST);
-    }
-
-    /**
-     * A new cluster passes through the versions up to 0.3, and then goes straight to the latest. If
-     * no older release has created any initial member's directory, such a version is no upgrade.
-     */
-    static boolean mayBeForming(ClusterMetadata metadata) {
-        return !metadata.supports(ClusterVersion.V0_4);
     }
 
     private static boolean hasNeverRun(LockedDirectory directory) throws StartException {
@@ -311,7 +303,8 @@ record Bootstrap(
         ClusterMetadata initial =
                 ClusterMetadata.initial(Ring.initial(members, settings.partitions()), addresses);
         requireConsistentDirectory(identity, directory, initial.membership());
-        Snapshot log = BootstrapSnapshot.snapshot(initial, settings.voters());
+        Snapshot log =
+                BootstrapSnapshot.snapshot(StoredMetadata.atBootstrap(initial), settings.voters());
         return saveInitialState(directory, clusterId, identity.initialMembers(), log);
     }
 
@@ -361,7 +354,7 @@ record Bootstrap(
 
     private static ClusterMetadata decodeMetadata(LogState state) throws StartException {
         try {
-            return MetadataCodec.decodeState(state.snapshot().state().toArray());
+            return StoredMetadata.decode(state.snapshot().state().toArray());
         } catch (MalformedException e) {
             throw new StartException(
                     "this version cannot read the cluster metadata: " + e.getMessage(), e);

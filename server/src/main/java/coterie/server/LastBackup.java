@@ -1,8 +1,6 @@
 package coterie.server;
 
 import coterie.config.FileProblem;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,12 +34,10 @@ final class LastBackup {
     }
 
     /** Never fails, because a node with a full disk must still be backed up. */
-    synchronized void recordNow(ClusterMetadata metadata) {
+    synchronized void recordNow() {
         epochSeconds = Instant.now().getEpochSecond();
         try {
-            if (metadata.supports(ClusterVersion.V0_5)) {
-                file.write(ByteBuffer.allocate(Long.BYTES).putLong(epochSeconds).array());
-            }
+            file.write(ByteBuffer.allocate(Long.BYTES).putLong(epochSeconds).array());
         } catch (IOException e) {
             LOG.warn("cannot write {}: {}", file.path(), FileProblem.reason(e));
         }

@@ -9,13 +9,14 @@ import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.MetadataLogListener;
 import coterie.replication.membership.StartupProposals;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.paxos.PaxosLog;
+import coterie.replication.migration.StoredMetadata;
 import coterie.replication.transport.PeerSettings;
 import coterie.replication.transport.PeerStatus;
 import coterie.replication.transport.PeerTransport;
+import coterie.replication.transport.RejectionReason;
 import coterie.replication.transport.ShardLoop;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
@@ -146,12 +147,7 @@ final class MetadataLogService implements MetadataLogListener {
      * the metadata log. Must be called before the node starts.
      */
     DiskRegistry diskRegistry(int replicaCount) {
-        return new DiskRegistration(
-                self,
-                metadataLog,
-                loop.environment(),
-                replicaCount,
-                () -> metadataLog.allSupport(ClusterVersion.V0_2, List.of()));
+        return new DiskRegistration(self, metadataLog, loop.environment(), replicaCount);
     }
 
     /** Returns the latest cluster metadata known to this node. */
@@ -172,8 +168,7 @@ final class MetadataLogService implements MetadataLogListener {
         loop.mailbox()
                 .post(() -> {
                     proposals.proposeAddress(ownAddress);
-                    proposals.proposeClusterId(
-                            id, () -> metadataLog.allSupport(ClusterVersion.V0_2, List.of()));
+                    proposals.proposeClusterId(id);
                     proposals.proposeZone(zone);
                 });
     }
@@ -227,24 +222,46 @@ final class MetadataLogService implements MetadataLogListener {
     }
 
     @Override
-    public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
+    public boolean mayUpgrade() {
         List<PeerStatus> peers = transport.peers();
-        // A new cluster has nothing to roll back to.
-        if (isNewCluster(peers)) {
-            return peers.stream().allMatch(peer -> peer.supportedVersion().isAtLeast(version));
-        }
-        return !peerSettings.holdsUpgrade()
-                && peers.stream()
-                        .allMatch(peer ->
-                                peer.acceptedVersion().isAtLeast(version)
-                                        || (deadMembers.contains(peer.id()) && !peer.connected()));
+        return peers.stream().allMatch(PeerStatus::runsLatestVersion) && !isHeld(peers);
+    }
+
+    /**
+     * A migration excludes the old release for ever, so it waits while a member still runs that
+     * one. A new cluster waits for all its initial members, so that it begins with this release's
+     * defaults.
+     */
+    @Override
+    public boolean mayMigrate() {
+        List<PeerStatus> peers = transport.peers();
+        boolean mayRunOldRelease =
+                peers.stream()
+                        .anyMatch(peer ->
+                                !peer.connectionAttempted()
+                                        || peer.rejection()
+                                                == RejectionReason.INCOMPATIBLE_VERSION);
+        boolean awaitsInitialMembers =
+                isNew()
+                        && peers.stream().allMatch(peer -> peer.isNew() || !peer.connected())
+                        && !isNewCluster(peers);
+        return !mayRunOldRelease && !awaitsInitialMembers && !isHeld(peers);
+    }
+
+    /** A new cluster has nothing to roll back to. */
+    private boolean isHeld(List<PeerStatus> peers) {
+        return (peerSettings.holdsUpgrade() || peers.stream().anyMatch(PeerStatus::holdsUpgrade))
+                && !isNewCluster(peers);
+    }
+
+    private boolean isNew() {
+        return peerSettings.isNew() && StoredMetadata.mayBeForming(currentMetadata());
     }
 
     /** All initial members must be new, because a single one may only have lost its disk. */
     private boolean isNewCluster(List<PeerStatus> peers) {
         long newMembers = 1 + peers.stream().filter(PeerStatus::isNew).count();
-        return peerSettings.isNew()
-                && Bootstrap.mayBeForming(currentMetadata())
+        return isNew()
                 && (newMembers > peers.size()
                         || newMembers == peerSettings.initialMembers().size());
     }
@@ -255,7 +272,7 @@ final class MetadataLogService implements MetadataLogListener {
         return member.equals(self)
                 || transport.peers().stream()
                         .filter(peer -> peer.id().equals(member) && peer.connected())
-                        .anyMatch(peer -> peer.supportedVersion() == ClusterVersion.LATEST);
+                        .anyMatch(PeerStatus::runsLatestVersion);
     }
 
     @Override

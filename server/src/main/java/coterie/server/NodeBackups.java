@@ -64,7 +64,7 @@ record NodeBackups(
 
     @Override
     public void recordCompletion() {
-        lastBackup.recordNow(cluster.metadata());
+        lastBackup.recordNow();
     }
 
     @Override

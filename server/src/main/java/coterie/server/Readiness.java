@@ -8,6 +8,7 @@ import coterie.replication.api.Health;
 import coterie.replication.api.Quorum;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.migration.StoredMetadata;
 import coterie.replication.transport.PeerStatus;
 import coterie.replication.transport.PeerTransport;
 import coterie.replication.transport.RejectionReason;
@@ -15,7 +16,6 @@ import coterie.ring.NodeId;
 import coterie.server.StartupProgress.ConnectionState;
 import coterie.storage.version.Value;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -82,17 +82,29 @@ final class Readiness {
         if (node.isStuckOnOldMetadata()) {
             return "the node's disk cannot store new cluster metadata; use another node";
         }
-        return isForming() ? describeForming() : null;
+        if (isForming()) {
+            return describeForming();
+        }
+        return node.awaitsMigration() ? describeMigration() : null;
+    }
+
+    private String describeMigration() {
+        List<NodeId> absent = absentMembers();
+        return ("the cluster's version is %s, and this release serves only from %s on."
+                        + " Start all members with this release%s. With upgrade.hold, then run"
+                        + " 'coterie upgrade --finalize'. Until then, the old release can still use the data directories")
+                .formatted(
+                        node.metadata().version().label(),
+                        ClusterVersion.PREVIOUS.label(),
+                        absent.isEmpty() ? "" : " (it cannot reach " + absent + ")");
     }
 
     /**
-     * A new cluster begins at the first cluster version, whose default quorum is sloppy. It takes
-     * no requests until it has left that version, for which it needs all its initial members once.
+     * A new cluster takes no requests until it has the latest version, whose default quorum is
+     * strict. For that it needs all its initial members once.
      */
     private boolean isForming() {
-        return isNew
-                && Bootstrap.mayBeForming(node.metadata())
-                && (!node.hasLease(nanos()) || node.allSupport(ClusterVersion.LATEST, List.of()));
+        return isNew && node.awaitsMigration() && StoredMetadata.mayBeForming(node.metadata());
     }
 
     private String describeForming() {
@@ -268,17 +280,13 @@ final class Readiness {
      * an upgrade that cannot be finalized yet.
      */
     private boolean areSupportedFeaturesEnabled() {
-        // Both conditions are checked, because the cluster time can arrive with a ring lease before
-        // this node has learned of the upgrade.
+        ClusterMetadata metadata = node.metadata();
         boolean isUpgradePending =
-                Arrays.stream(ClusterVersion.values())
-                                .anyMatch(version ->
-                                        !node.metadata().supports(version)
-                                                && node.allSupport(version, List.of()))
-                        && !node.metadata().needsOperatorToUpgrade();
-        boolean isClusterTimePending =
-                node.clusterMillis() == Value.NO_TIME
-                        && node.metadata().supports(ClusterVersion.V0_3);
-        return !isUpgradePending && !node.metadata().isDrainingHints() && !isClusterTimePending;
+                !metadata.supports(ClusterVersion.LATEST)
+                        && node.mayUpgrade()
+                        && !metadata.needsOperatorToUpgrade();
+        return !isUpgradePending
+                && !metadata.isDrainingHints()
+                && node.clusterMillis() != Value.NO_TIME;
     }
 }

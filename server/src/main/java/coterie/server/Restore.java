@@ -136,30 +136,18 @@ public final class Restore {
         }
     }
 
-    /**
-     * Describes a purge of tombstones that the backup may lack, or returns null. An older release
-     * reports only upper bounds: its later purges are safe if their tombstones predate the node's
-     * last complete anti-entropy repair.
-     */
+    /** Describes a purge of tombstones that the backup may lack, or returns null. */
     static @Nullable String laterPurge(
             BackupFile.Manifest backup, String member, BackupSource.RestoreConstraints state) {
-        Long watermarkMillis = state.watermarkMillis();
-        boolean isOutdated =
-                watermarkMillis == null
-                        ? state.collectedAtMillis() >= backup.takenAtMillis()
-                                && state.collectedUpToMillis() >= backup.verifiedAtMillis()
-                        : watermarkMillis >= backup.purgeTimeMillis();
-        if (!isOutdated) {
+        if (state.watermarkMillis() < backup.purgeTimeMillis()) {
             return null;
         }
-        return "the backup of %s may lack tombstones that %s %s, so deleted values would reappear"
+        return ("the backup of %s may lack tombstones that %s knows to be purged, from as late as %s,"
+                        + " so deleted values would reappear")
                 .formatted(
                         Instant.ofEpochMilli(backup.takenAtMillis()),
                         member,
-                        watermarkMillis == null
-                                ? "may have purged (its release keeps no exact record)"
-                                : "knows to be purged, from as late as "
-                                        + Instant.ofEpochMilli(state.collectedUpToMillis()));
+                        Instant.ofEpochMilli(state.collectedUpToMillis()));
     }
 
     /**
@@ -175,19 +163,24 @@ public final class Restore {
         BackupFile newest = newestBackup(backups);
         SortedMap<String, BackupFile> byNode = new TreeMap<>();
         backups.forEach(backup -> byNode.put(backup.manifest().node(), backup));
-        ClusterMetadata oldMetadata = newest.metadata();
+        // No node has this log yet, so the version of an old backup can rise without a migration
+        // start.
+        ClusterMetadata oldMetadata = newest.metadata().upgradedTo(ClusterVersion.PREVIOUS);
         if (!oldMetadata.membership().states().containsKey(node)) {
             throw new IOException(
                     node
                             + " is not one of the members "
                             + oldMetadata.membership().states().keySet());
         }
+        // The last release keeps the old version, so its nodes would begin with another state.
+        String versionSuffix =
+                newest.metadata().needsMigration() ? oldMetadata.version().label() : "";
         String fingerprint =
                 byNode.values().stream()
                         .map(BackupFile::manifest)
                         .map(manifest ->
                                 manifest.ring() + manifest.node() + " " + manifest.takenAtMillis())
-                        .collect(Collectors.joining());
+                        .collect(Collectors.joining("", "", versionSuffix));
         ClusterId id =
                 new ClusterId(
                         HexFormat.of()
@@ -213,12 +206,10 @@ public final class Restore {
         for (BackupFile backup : byNode.values()) {
             newMetadata = newMetadata.coveringDataOf(backup.metadata());
         }
-        if (newMetadata.supports(ClusterVersion.V0_5)) {
-            long floor =
-                    FencingFloor.after(
-                            oldMetadata.strong().fencingFloor(), newest.manifest().takenAtMillis());
-            newMetadata = newMetadata.apply(new Command.RaiseFencingFloor(floor)).state();
-        }
+        long floor =
+                FencingFloor.after(
+                        oldMetadata.strong().fencingFloor(), newest.manifest().takenAtMillis());
+        newMetadata = newMetadata.apply(new Command.RaiseFencingFloor(floor)).state();
         write(
                 byNode.getOrDefault(node.value(), newest),
                 id,
@@ -303,9 +294,6 @@ public final class Restore {
                                 + "; writes and deletes in that period may or may not be included");
         if (metadata.strong().isInUse() && !isConsistent) {
             warnings.add("transactions in that period may be included partially");
-        }
-        if (metadata.strong().isInUse() && !metadata.supports(ClusterVersion.V0_5)) {
-            warnings.add("locks will reissue later fencing tokens");
         }
         if (!metadata.credentials().isEmpty()) {
             warnings.add(

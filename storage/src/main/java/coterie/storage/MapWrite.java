@@ -50,8 +50,8 @@ import org.jspecify.annotations.Nullable;
  *     MapUpdate#needsClusterTime needs it}
  * @param idMillis the latest possible cluster time, so that a clock step cannot expire a request id
  *     early
- * @param maxSingleIds how many ids get entries of their own before {@link IdBlock}s are used, or
- *     {@link #NO_BLOCKS}. Blocks are a last resort, because an increment sends its whole block
+ * @param maxSingleIds how many ids get entries of their own before {@link IdBlock}s are used.
+ *     Blocks are a last resort, because an increment sends its whole block
  * @param attempt the client's attempt, or null. It must be null for an increment
  * @param recordsShares whether every member can read {@link CounterRemovals} and the origins of
  *     shares
@@ -69,9 +69,6 @@ public record MapWrite(
         @Nullable Attempt attempt,
         boolean recordsShares)
         implements Update {
-
-    /** For a cluster in which some member cannot read blocks. */
-    public static final int NO_BLOCKS = Integer.MAX_VALUE;
 
     /** An older block is final, long before it can be listed for folding. */
     private static final long MAX_OPEN_BLOCK_MILLIS = CounterFolding.RETRY_WINDOW_MILLIS / 2;
@@ -112,7 +109,7 @@ public record MapWrite(
     }
 
     public IdSpace idSpace() {
-        return IdSpace.of(update.maxBytes(), maxSingleIds != NO_BLOCKS);
+        return IdSpace.of(update.maxBytes());
     }
 
     /** Without cluster time, an update hides what a read at this node would hide. */
@@ -261,8 +258,7 @@ public record MapWrite(
                     idIncrements.put(entry.field(), new IdIncrement(entry));
                 }
             }
-            this.usesBlocks =
-                    maxSingleIds != NO_BLOCKS && !idIncrements.isEmpty() && !hasRoomForSingleIds();
+            this.usesBlocks = !idIncrements.isEmpty() && !hasRoomForSingleIds();
         }
 
         private boolean hasRoomForSingleIds() {

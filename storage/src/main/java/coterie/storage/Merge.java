@@ -115,23 +115,4 @@ public record Merge(ReplicatedRecord record, boolean coversAllPrimaries) impleme
             return false;
         }
     }
-
-    /**
-     * An update that records a key as lost to corruption, because another replica has only its
-     * name. Only cluster versions before 0.8 need it.
-     */
-    public record LostKey() implements Update {
-        @Override
-        public Change apply(RecordLookup current, DotSource dotSource) {
-            return current instanceof RecordLookup.Found found
-                    ? new Change.Unchanged(found.record())
-                    : new Change.Store(
-                            new StoredRecord(Siblings.NONE, 1, null, false), CausalContext.EMPTY);
-        }
-
-        @Override
-        public boolean canUseReservedSpace() {
-            return false;
-        }
-    }
 }

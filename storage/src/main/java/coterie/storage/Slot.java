@@ -28,7 +28,6 @@ public sealed interface Slot {
                         MergeDelta _,
                         Purge _,
                         ExpireValues _,
-                        Merge.LostKey _,
                         DropRecord _ ->
                         true;
                 case StoreHint _,
@@ -67,7 +66,6 @@ public sealed interface Slot {
                         MergeDelta _,
                         Purge _,
                         ExpireValues _,
-                        Merge.LostKey _,
                         DropRecord _ ->
                         false;
             };

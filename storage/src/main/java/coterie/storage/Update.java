@@ -21,7 +21,6 @@ public sealed interface Update
                 Purge,
                 ExpireValues,
                 DropRecord,
-                Merge.LostKey,
                 StoreHint,
                 StoreWriteAsHint,
                 RemoveDeliveredHint,

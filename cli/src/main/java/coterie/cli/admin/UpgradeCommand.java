@@ -40,7 +40,7 @@ public final class UpgradeCommand implements Subcommand {
     @Override
     public Integer call() {
         ApiClient api = client.client();
-        JsonNode upgrade = fetch(api);
+        JsonNode upgrade = api.getJson(PATH);
         if (makesFinal) {
             // A node that is not upgraded yet would report its own version as final.
             String nodeVersion = upgrade.path("nodeVersion").asText();
@@ -59,15 +59,5 @@ public final class UpgradeCommand implements Subcommand {
             UpgradeText.changedBuckets(upgrade).forEach(console::line);
         }
         return 0;
-    }
-
-    private static JsonNode fetch(ApiClient api) {
-        try {
-            return api.getJson(PATH);
-        } catch (ProblemException e) {
-            throw e.isMissingRoute()
-                    ? new ProblemException("coterie: the node is older than 0.5; upgrade it first")
-                    : e;
-        }
     }
 }

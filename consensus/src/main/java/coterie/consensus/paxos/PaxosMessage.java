@@ -19,11 +19,6 @@ public sealed interface PaxosMessage extends LogMessage {
         return this instanceof PaxosRequest;
     }
 
-    @Override
-    default boolean isCampaign() {
-        return this instanceof Prepare;
-    }
-
     /** A request from a proposer to the voters. Its ballot identifies the proposer. */
     sealed interface PaxosRequest extends PaxosMessage {
         /** The first slot that the proposer has not learned. */

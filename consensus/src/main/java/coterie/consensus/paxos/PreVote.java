@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
  * deposes the leader (Ongaro, "Consensus: Bridging Theory and Practice", 2014, §9.6).
  *
  * <p>A pre-vote is phase 1 in round 0, which binds nobody. A voter that still hears its leader does
- * not respond. Releases before 0.7.0 reject the ballot whether or not they hear one, which is no
- * support. None is needed: such a voter campaigns by itself once it has lost its leader.
+ * not respond.
  */
 final class PreVote {
     private final VoterContext context;

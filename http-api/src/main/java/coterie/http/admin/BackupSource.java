@@ -30,9 +30,8 @@ public interface BackupSource {
      * @param collectedAtMillis when this node last purged a tombstone, or after a restart at least
      *     when that was stored
      * @param collectedUpToMillis an upper bound on when the newest purged tombstone was stored
-     * @param watermarkMillis that time as the members' shared purge time, and only from real
-     *     purges; null from a release before 0.9.0
-     * @param guessedMillis what such a release left in the directory instead, or 0
+     * @param watermarkMillis that time as the members' shared purge time, and only from real purges
+     * @param guessedMillis what a release before 0.9.0 left in the directory instead, or 0
      */
     record RestoreConstraints(
             String cluster,
@@ -40,7 +39,7 @@ public interface BackupSource {
             boolean hasTokens,
             long collectedAtMillis,
             long collectedUpToMillis,
-            @Nullable Long watermarkMillis,
+            long watermarkMillis,
             long guessedMillis) {}
 
     /** The buckets in which the node has keys, and the buckets that have properties. */

@@ -129,9 +129,9 @@ public final class MetadataProposer {
         exchange.setTimer(POLL_INTERVAL.toMillis(), _ -> exchange.runGuarded(retry));
     }
 
-    /** See {@link ClusterChanges#allSupport}. */
+    /** Always true. */
     boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
-        return changes.allSupport(version, deadMembers);
+        return true;
     }
 
     private void respond(

@@ -6,6 +6,7 @@ import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
+import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestRejectedException;
 import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
@@ -19,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Handles {@code /v1/cluster/upgrade}: shows the state of an upgrade, and makes it final. */
 public record UpgradeRoutes(
-        ClusterView cluster, ClusterChanges changes, MetadataProposer proposer) {
+        ClusterView cluster,
+        ClusterChanges changes,
+        MetadataProposer proposer,
+        ReadinessGate gate) {
 
     /**
      * The state of the upgrade to the responding node's version.
@@ -41,6 +45,12 @@ public record UpgradeRoutes(
 
     public void makeFinal(HttpExchange exchange) {
         ClusterMetadata state = cluster.metadata();
+        // A node that waits for a migration serves nothing else. Without a leader, its access
+        // tokens
+        // may be outdated, and nothing could be committed.
+        if (!state.needsMigration() || changes.metadataLog().leader() == null) {
+            gate.requireOpen(exchange);
+        }
         Document upgrade = describe(state);
         if (upgrade.isFinal()) {
             exchange.sendJson(200, upgrade);
@@ -51,26 +61,39 @@ public record UpgradeRoutes(
             respondOnceFinal(exchange, timeoutNanos);
             return;
         }
-        if (!upgrade.waitingFor().isEmpty()) {
-            throw conflict(
-                    "the members %s are unreachable or older than %s; start, upgrade or remove them"
-                            .formatted(upgrade.waitingFor(), upgrade.nodeVersion()));
+        String obstacle = obstacle(state, upgrade);
+        if (obstacle != null && !state.needsMigration()) {
+            throw conflict(obstacle);
         }
-        if (state.membership().pendingChange() != null) {
-            throw conflict("a ring change is in progress; wait for it, or cancel it");
-        }
+        // A cluster must serve before it can remove a dead member or finish a ring change.
+        ClusterVersion version = obstacle == null ? ClusterVersion.LATEST : ClusterVersion.PREVIOUS;
         // The command has no effect in another epoch, whose members were not checked.
         proposer.propose(
                 exchange,
-                new Command.Upgrade(ClusterVersion.LATEST, state.membership().epoch()),
+                new Command.Upgrade(version, state.membership().epoch()),
                 timeoutNanos,
                 "the cluster's version",
                 committed -> {
-                    if (!committed.supports(ClusterVersion.LATEST)) {
+                    if (!committed.supports(version)) {
                         throw conflict("the ring changed meanwhile; try again");
+                    }
+                    if (obstacle != null) {
+                        throw conflict(
+                                "the cluster now serves at version %s, but %s"
+                                        .formatted(version.label(), obstacle));
                     }
                     respondOnceFinal(exchange, timeoutNanos);
                 });
+    }
+
+    private static @Nullable String obstacle(ClusterMetadata state, Document upgrade) {
+        if (!upgrade.waitingFor().isEmpty()) {
+            return "the members %s are unreachable or older than %s; start, upgrade or remove them"
+                    .formatted(upgrade.waitingFor(), upgrade.nodeVersion());
+        }
+        return state.membership().pendingChange() == null
+                ? null
+                : "a ring change is in progress; wait for it, or cancel it";
     }
 
     private void respondOnceFinal(HttpExchange exchange, long timeoutNanos) {

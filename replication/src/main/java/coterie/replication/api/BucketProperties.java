@@ -242,7 +242,6 @@ public record BucketProperties(
         return Math.max(oldestCursorMillis(), nowMillis - changesMillis);
     }
 
-    /** Version 0.2.0 cannot read a bucket with either of these properties. */
     public boolean hasTtlOrFeed() {
         return ttlMillis != 0 || changesMillis != 0;
     }

@@ -108,7 +108,7 @@ public sealed interface Failure
         NO_LEASE,
         /** The replica has lost what a read asks for to corruption, and no other supplied it. */
         DATA_LOST,
-        /** The same may be true, but not all replicas have been heard. From cluster version 0.8. */
+        /** The same may be true, but not all replicas have been heard. */
         UNDECIDED;
 
         /** The name in the HTTP API, whose clients know only the released states. */

@@ -26,7 +26,7 @@ public sealed interface KeyWrite {
      */
     record Touch(long expiresAtMillis) implements KeyWrite {}
 
-    /** Stores the siblings that a touch has read and changed. Requires cluster version 0.5. */
+    /** Stores the siblings that a touch has read and changed. */
     record StoreTouched(Siblings siblings) implements KeyWrite {}
 
     /** A {@link StoreTouched} with only dots and expiries. Requires cluster version 0.10. */
@@ -34,7 +34,6 @@ public sealed interface KeyWrite {
 
     /**
      * Replaces the key's values with these, as a {@link coterie.storage.CoordinatedWrite.Restore}.
-     * Requires cluster version 0.5.
      */
     record Restore(List<Value> values, long mapExpiresAtMillis) implements KeyWrite {}
 

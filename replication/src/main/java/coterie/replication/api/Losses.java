@@ -4,7 +4,6 @@ import coterie.ring.Key;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -26,11 +25,6 @@ public record Losses(
         List<String> unconfirmedKeys) {
     public static final int MAX_NAMES = 20;
     public static final Losses NONE = new Losses(0, List.of(), List.of(), List.of());
-
-    /** Releases before 0.9 report no unconfirmed keys. */
-    public Losses {
-        unconfirmedKeys = Objects.requireNonNullElse(unconfirmedKeys, List.of());
-    }
 
     public Losses(
             long keyCount, List<String> keys, List<String> strongKeys, List<Integer> partitions) {

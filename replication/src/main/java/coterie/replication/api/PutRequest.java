@@ -57,7 +57,7 @@ public record PutRequest(
         this(key, new KeyWrite.Store(value), context, null, n, w, kind, timeoutNanos, null);
     }
 
-    /** Compresses the value if that is worthwhile. Requires cluster version 0.4. */
+    /** Compresses the value if that is worthwhile. */
     public PutRequest compressed() {
         if (action instanceof KeyWrite.Store(Value value)
                 && value.compressed() instanceof Content content

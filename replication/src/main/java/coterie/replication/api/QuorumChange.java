@@ -34,20 +34,8 @@ public record QuorumChange(
         return new QuorumChange(earlierW, isSame ? before.quorumChange().checkId : 0, false);
     }
 
-    /**
-     * Cluster versions before 0.7 store no earlier w. It is taken to be the current one, but at
-     * most a majority.
-     */
-    public static QuorumChange ofEarlierN(
-            ReplicationFactors earlierN, BucketProperties bucket, long checkId) {
-        SortedMap<Integer, ReplicaCount> earlierW = new TreeMap<>();
-        for (int n : earlierN.without(bucket.n()).values()) {
-            earlierW.put(n, lower(ReplicaCount.Symbolic.QUORUM, bucket.w(), n));
-        }
-        return new QuorumChange(earlierW, checkId, false);
-    }
-
-    private static ReplicaCount lower(ReplicaCount first, ReplicaCount second, int n) {
+    /** The count that asks for fewer of n replicas. */
+    public static ReplicaCount lower(ReplicaCount first, ReplicaCount second, int n) {
         if (isAtMost(first, second, n)) {
             return first;
         }

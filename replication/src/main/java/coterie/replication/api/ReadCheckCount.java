@@ -74,7 +74,7 @@ public record ReadCheckCount(
      * @param squares the sum of each check's weight squared
      */
     public record Weights(double all, double squares, double stale, double unknown, double open) {
-        /** What releases before 0.9 report. They check all reads with one probability. */
+
         public static final Weights NONE = new Weights(0, 0, 0, 0, 0);
 
         Weights plus(Weights other) {
@@ -87,41 +87,22 @@ public record ReadCheckCount(
         }
     }
 
-    /** Creates a count without weights, as older releases report it. */
-    public ReadCheckCount(
-            Setting setting, long checked, long stale, long unknown, long missedMillis) {
-        this(setting, checked, stale, unknown, missedMillis, Doubts.NONE, Weights.NONE);
-    }
-
     /** Counts one read, which was checked with this probability in percent. */
     public static ReadCheckCount of(Setting setting, Freshness freshness, int percent) {
+        long stale = freshness.result() == Freshness.Result.STALE ? 1 : 0;
+        long unknown = freshness.result() == Freshness.Result.UNKNOWN ? 1 : 0;
+        long silent = freshness.doubt() == Freshness.Doubt.SILENT_PRIMARY ? 1 : 0;
+        long open = freshness.doubt() == Freshness.Doubt.WEAKER_WRITE ? 1 : 0;
+        double weight = 100.0 / Math.max(1, percent);
         return new ReadCheckCount(
-                        setting,
-                        1,
-                        freshness.result() == Freshness.Result.STALE ? 1 : 0,
-                        freshness.result() == Freshness.Result.UNKNOWN ? 1 : 0,
-                        freshness.missedMillis(),
-                        new Doubts(
-                                freshness.doubt() == Freshness.Doubt.SILENT_PRIMARY ? 1 : 0,
-                                0,
-                                freshness.doubt() == Freshness.Doubt.WEAKER_WRITE ? 1 : 0),
-                        Weights.NONE)
-                .weightedIfMissing(percent);
-    }
-
-    ReadCheckCount weightedIfMissing(int percent) {
-        if (weights.all > 0) {
-            return this;
-        }
-        double each = 100.0 / Math.max(1, percent);
-        Weights uniform =
+                setting,
+                1,
+                stale,
+                unknown,
+                freshness.missedMillis(),
+                new Doubts(silent, 0, open),
                 new Weights(
-                        each * checked,
-                        each * each * checked,
-                        each * stale,
-                        each * unknown,
-                        each * doubts.open);
-        return new ReadCheckCount(setting, checked, stale, unknown, missedMillis, doubts, uniform);
+                        weight, weight * weight, weight * stale, weight * unknown, weight * open));
     }
 
     ReadCheckCount withDoubtsAsUnknown() {

@@ -34,9 +34,7 @@ public record ReadCheckReport(int percent, List<ReadCheckCount> counts, List<Str
         }
         return ReadCheckCount.sum(
                 reports.stream()
-                        .flatMap(report ->
-                                report.counts.stream()
-                                        .map(count -> count.weightedIfMissing(report.percent)))
+                        .flatMap(report -> report.counts.stream())
                         .map(count ->
                                 weakened.contains(count.setting().bucket())
                                         ? count.withDoubtsAsUnknown()

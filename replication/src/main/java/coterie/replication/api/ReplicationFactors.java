@@ -31,7 +31,7 @@ public record ReplicationFactors(int bits) {
         return new ReplicationFactors(bits | (1 << n));
     }
 
-    ReplicationFactors without(int n) {
+    public ReplicationFactors without(int n) {
         return new ReplicationFactors(bits & ~(1 << n));
     }
 

@@ -126,7 +126,7 @@ public record StrongRequest(
         return action instanceof Read || action instanceof Inspect;
     }
 
-    /** Compresses the new value if that is worthwhile. Requires cluster version 0.4. */
+    /** Compresses the new value if that is worthwhile. */
     public StrongRequest compressed() {
         if (action instanceof Change change
                 && change.value().compressed() instanceof Content content

@@ -4,7 +4,7 @@ import coterie.consensus.Bytes;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.migration.StoredMetadata;
 import coterie.ring.NodeId;
 import java.util.List;
 
@@ -22,7 +22,7 @@ public final class BootstrapSnapshot {
      */
     public static Snapshot snapshot(ClusterMetadata initial, int maxVoters) {
         List<NodeId> initialMembers = List.copyOf(initial.membership().states().keySet());
-        Bytes state = Bytes.copyOf(MetadataCodec.encode(initial));
+        Bytes state = Bytes.copyOf(StoredMetadata.encode(initial));
         return Snapshot.initial(Voters.initial(voters(initialMembers, maxVoters)), state);
     }
 

@@ -83,10 +83,6 @@ final class Candidacy {
         return true;
     }
 
-    boolean canReach(NodeId voter) {
-        return voter.equals(self) || isReachable.test(voter);
-    }
-
     /** The healthy voters if this one is unfit to lead, and otherwise none. */
     private List<NodeId> successorsOf(NodeId voter, List<NodeId> voters) {
         Health state = health.apply(voter);

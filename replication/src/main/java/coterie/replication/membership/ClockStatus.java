@@ -1,7 +1,6 @@
 package coterie.replication.membership;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.ClusterClock;
 import coterie.storage.version.Value;
 
@@ -23,7 +22,7 @@ public record ClockStatus(boolean missing, boolean stale, long stepSeconds, long
 
     public static ClockStatus of(ClusterClock clock, ClusterMetadata metadata) {
         if (clock.millis() == Value.NO_TIME) {
-            return new ClockStatus(metadata.supports(ClusterVersion.V0_3), false, 0, 0);
+            return new ClockStatus(true, false, 0, 0);
         }
         double step = clock.stepMillis() / 1e3;
         double offset = clock.offsetSeconds() - step;

@@ -1,9 +1,7 @@
 package coterie.replication.membership;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
-import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -34,13 +32,8 @@ public interface ClusterChanges {
     /** The log's leader and voters, as far as this node knows. */
     MetadataLogView metadataLog();
 
-    /**
-     * Whether the cluster has the version, or could be upgraded to it now.
-     *
-     * @param deadMembers members that the command removes as dead, and that need not support the
-     *     version
-     */
-    default boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
+    /** Whether every member runs this release, and none holds the upgrade. */
+    default boolean mayUpgrade() {
         return true;
     }
 

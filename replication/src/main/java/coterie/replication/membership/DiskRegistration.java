@@ -7,7 +7,6 @@ import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -16,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Paxos promises, so it must make no new ones until the log has recorded the new disk and begun a
  * new epoch.
  *
- * <p>The replication factor of strong keys is committed as soon as all members support it. Disks
- * are registered only after a client has requested a strong key, so a cluster without strong keys
- * never waits for their replicas.
+ * <p>The replication factor of strong keys is committed by the first leader. Disks are registered
+ * only after a client has requested a strong key, so a cluster without strong keys never waits for
+ * their replicas.
  *
  * <p>Runs on the mailbox of the node's first shard.
  */
@@ -34,7 +33,6 @@ public final class DiskRegistration implements DiskRegistry {
     private final MetadataLog metadataLog;
     private final Environment environment;
     private final int replicaCount;
-    private final BooleanSupplier allSupportStrongKeys;
     private @Nullable Long diskId;
     private @Nullable Command lastProposed;
     private boolean areStrongKeysRequested;
@@ -45,19 +43,14 @@ public final class DiskRegistration implements DiskRegistry {
      * Must be called before the metadata log starts.
      *
      * @param replicaCount the number of replicas of strong keys in this node's settings
-     * @param allSupportStrongKeys whether every member is known to run a version with strong keys
      */
     public DiskRegistration(
-            NodeId self,
-            MetadataLog metadataLog,
-            Environment environment,
-            int replicaCount,
-            BooleanSupplier allSupportStrongKeys) {
+            NodeId self, MetadataLog metadataLog, Environment environment, int replicaCount) {
         this.self = self;
         this.metadataLog = metadataLog;
         this.environment = environment;
         this.replicaCount = replicaCount;
-        this.allSupportStrongKeys = allSupportStrongKeys;
+
         metadataLog.addMetadataListener(_ -> onMetadataChanged());
     }
 
@@ -69,11 +62,9 @@ public final class DiskRegistration implements DiskRegistry {
     }
 
     @Override
-    public boolean requestStrongKeys() {
-        boolean isSupported = isReplicaCountSet() || allSupportStrongKeys.getAsBoolean();
-        areStrongKeysRequested |= isSupported;
+    public void requestStrongKeys() {
+        areStrongKeysRequested = true;
         proposeIfNeeded();
-        return isSupported;
     }
 
     @Override
@@ -113,7 +104,7 @@ public final class DiskRegistration implements DiskRegistry {
         return state != null && state.strong().hasReplicaCount();
     }
 
-    /** Polls, because no log entry announces that the last member was upgraded. */
+    /** Polls, because no log entry announces that this node has become the leader. */
     private void pollUntilReplicaCountIsSet() {
         proposeIfNeeded();
         if (!isReplicaCountSet()) {
@@ -137,9 +128,7 @@ public final class DiskRegistration implements DiskRegistry {
         if (!state.strong().hasReplicaCount()) {
             boolean shouldPropose =
                     areStrongKeysRequested || self.equals(metadataLog.view().leader());
-            return shouldPropose && allSupportStrongKeys.getAsBoolean()
-                    ? new Command.SetStrongCopies(replicaCount)
-                    : null;
+            return shouldPropose ? new Command.SetStrongCopies(replicaCount) : null;
         }
         boolean isNeeded = areStrongKeysRequested || state.strong().isInUse();
         return isNeeded && !isRegistered() ? new Command.SetDisk(self, localId) : null;

@@ -27,12 +27,6 @@ public interface DiskRegistry {
         throw new UnsupportedOperationException("this registry has no metadata log");
     }
 
-    /**
-     * Called when a client requests a strong key and the cluster does not use strong keys yet.
-     *
-     * @return false if some member may run a version without strong keys
-     */
-    default boolean requestStrongKeys() {
-        return true;
-    }
+    /** Called when a client requests a strong key and the cluster does not use strong keys yet. */
+    default void requestStrongKeys() {}
 }

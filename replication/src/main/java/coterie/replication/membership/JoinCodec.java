@@ -26,10 +26,7 @@ public final class JoinCodec {
     /** The encoding's version. */
     static final int FORMAT = 1;
 
-    /**
-     * Marks a request to join outside the home region. Releases before 0.4 reject it, where they
-     * would ignore an appended region and add the node to the wrong one.
-     */
+    /** Marks a request to join outside the home region. */
     private static final int REGION_FORMAT = 2;
 
     /** The length at which a rejection's explanation is truncated. */
@@ -90,7 +87,7 @@ public final class JoinCodec {
             String replaces = in.text();
             String cluster = in.text();
             JoinRequest.Formats formats = new JoinRequest.Formats(in.u8(), in.u8(), in.u8());
-            int newestMetadataFormat = in.remaining() == 0 ? formats.state() : in.u8();
+            int newestMetadataFormat = in.u8();
             String region = in.remaining() == 0 ? "" : in.text();
             return new JoinRequest(
                     new Member(id, zone, weight, region.isEmpty() ? Member.HOME_REGION : region),

@@ -1,7 +1,6 @@
 package coterie.replication.membership;
 
 import coterie.consensus.Snapshot;
-import coterie.replication.api.Failure;
 import coterie.replication.api.Health;
 import coterie.replication.membership.JoinResponse.Reason;
 import coterie.replication.membership.JoinResponse.Rejected;
@@ -10,7 +9,7 @@ import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.MemberAddress;
-import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.migration.StoredMetadata;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.MemberState;
@@ -169,14 +168,15 @@ public final class JoinHandler {
                     Reason.OTHER,
                     view.self() + " is no longer a member; join through another node");
         }
-        if (request.newestMetadataFormat() < MetadataCodec.formatOf(metadata)) {
+        int format = metadata.upgradedTo(ClusterVersion.PREVIOUS).version().metadataFormat();
+        if (request.newestMetadataFormat() < format) {
             return new Rejected(
                     Reason.OTHER_FORMAT,
                     id
                             + " supports cluster metadata up to format "
                             + request.newestMetadataFormat()
-                            + ", but the cluster uses format "
-                            + MetadataCodec.formatOf(metadata)
+                            + ", but the cluster needs format "
+                            + format
                             + "; upgrade the node");
         }
         if (!request.formats().equals(JoinCodec.formats())) {
@@ -318,11 +318,7 @@ public final class JoinHandler {
                     "%s needs --region, because the cluster has the regions %s"
                             .formatted(joining.id(), regions));
         }
-        return joining.isInHomeRegion() || metadata.supports(ClusterVersion.V0_4)
-                ? null
-                : new Rejected(
-                        Reason.NOT_COMMITTED,
-                        Failure.NotReady.untilUpgrade("the region " + joining.region()).reason());
+        return null;
     }
 
     private static @Nullable Rejected checkAddressIsFree(
@@ -363,7 +359,7 @@ public final class JoinHandler {
     private static boolean isMember(NodeId id, Snapshot snapshot) {
         try {
             byte[] state = snapshot.state().toArray();
-            return MetadataCodec.decodeState(state).membership().states().containsKey(id);
+            return StoredMetadata.decode(state).membership().states().containsKey(id);
         } catch (MalformedException e) {
             throw new IllegalStateException("cannot decode this node's own metadata snapshot", e);
         }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param newestMetadataFormat the newest metadata format that it can read, which may be newer than
  *     the one in {@code formats}
  * @param namesRegion whether the operator has named the member's region
- * @param directory its data directory, or null if that is empty or the release is before 0.7.0
+ * @param directory its data directory, or null if that is empty
  */
 public record JoinRequest(
         Member member,

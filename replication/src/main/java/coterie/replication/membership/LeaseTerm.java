@@ -1,7 +1,6 @@
 package coterie.replication.membership;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.LeaseMetadata;
 import org.jspecify.annotations.Nullable;
@@ -10,8 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The duration of a ring lease for its holder and for the leader, allowing for drift between their
  * clocks (Gray and Cheriton, "Leases", SOSP 1989).
  *
- * <p>Members may be configured differently, so the cluster metadata records one length. Until it
- * does, a node holds a lease for at most the default length, and waits for at least that long.
+ * <p>Members may be configured differently, so the cluster metadata records one length.
  */
 public final class LeaseTerm {
 
@@ -35,27 +33,20 @@ public final class LeaseTerm {
      */
     boolean adopt(@Nullable ClusterMetadata state) {
         long previousNanos = nanos();
-        long defaultNanos = LeaseMetadata.DEFAULT.durationNanos();
-        lease =
-                state != null && state.supports(ClusterVersion.V0_3)
-                        ? state.lease()
-                        : new LeaseMetadata(
-                                Math.min(configuredNanos, defaultNanos),
-                                Math.max(configuredNanos, defaultNanos));
+        lease = state == null ? LeaseMetadata.DEFAULT : state.lease();
         return nanos() != previousNanos;
     }
 
     /**
      * The command with which a leader records its configured duration in the metadata, or null if
-     * none is due. The first such command also raises the version to {@link ClusterVersion#V0_3}.
+     * none is due.
      *
      * @param isEpochAdopted whether every member has adopted the epoch, or holds no lease
      */
     @Nullable Command commandIfDue(ClusterMetadata state, boolean isEpochAdopted) {
         LeaseMetadata recorded = state.lease();
         boolean isDue =
-                !state.supports(ClusterVersion.V0_3)
-                        || recorded.durationNanos() != configuredNanos
+                recorded.durationNanos() != configuredNanos
                         || (isEpochAdopted && recorded.leaderWaitNanos() != configuredNanos);
         return isDue && state.membership().pendingChange() == null
                 ? new Command.SetLease(configuredNanos, state.membership().epoch())

@@ -14,9 +14,9 @@ import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.replication.api.Health;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.migration.StoredMetadata;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
 import coterie.replication.transport.message.ConsensusMessage;
@@ -63,6 +63,8 @@ public final class MetadataLog {
 
     /** After a save has taken this long, a proposal is rejected instead of left to time out. */
     private static final long HUNG_SAVE_NANOS = 5_000_000_000L;
+
+    private static final long MIGRATION_POLL_NANOS = 20_000_000L;
 
     private final Environment environment;
     private final SaveQueue saves;
@@ -218,18 +220,9 @@ public final class MetadataLog {
     public void onMessage(NodeId from, LogMessage message) {
         Snapshot snapshot = message.snapshot();
         boolean isValid = snapshot == null || isValidMetadata(snapshot.state());
-        if (isValid && hasCapacity() && !isHopelessCampaign(from, message)) {
+        if (isValid && hasCapacity()) {
             applyEffects(log.receive(from, message, environment.nanos()));
         }
-    }
-
-    /** Releases before 0.7.0 have no pre-vote, and campaign even if no promise can reach them. */
-    private boolean isHopelessCampaign(NodeId from, LogMessage message) {
-        ClusterMetadata state = publishedMetadata;
-        return message.isCampaign()
-                && state != null
-                && !state.supports(ClusterVersion.V0_7)
-                && !candidacy.canReach(from);
     }
 
     /** False while too many inputs wait for the disk. */
@@ -244,7 +237,7 @@ public final class MetadataLog {
 
     private boolean isValidMetadata(Bytes bytes) {
         try {
-            MetadataCodec.decodeState(bytes.toArray());
+            StoredMetadata.decode(bytes.toArray());
             return true;
         } catch (MalformedException e) {
             listener.onUndecodable("a peer's snapshot: " + e.getMessage());
@@ -271,6 +264,10 @@ public final class MetadataLog {
             listener.accept(new ProposalResult.NotCommitted("this node's disk is not responding"));
             return;
         }
+        if (needsMigration() && !(command instanceof Command.Upgrade)) {
+            proposeAfterMigration(command, timeoutNanos, listener);
+            return;
+        }
         ProposalId id = log.newProposalId();
         long waitNanos = timeoutNanos + GRACE_TICKS * log.tickIntervalNanos();
         Environment.Timer deadline =
@@ -279,6 +276,26 @@ public final class MetadataLog {
         pendingProposals.put(id, new PendingProposal(listener, deadline));
         Entry entry = new Entry.Command(id, Bytes.copyOf(MetadataCodec.encode(command)));
         applyEffects(log.propose(entry, timeoutNanos, environment.nanos()));
+    }
+
+    private boolean needsMigration() {
+        ClusterMetadata state = publishedMetadata;
+        return state != null && state.needsMigration();
+    }
+
+    /**
+     * The operator may still return to the old release. It would skip a command that it does not
+     * know, and its metadata would then differ from this node's.
+     */
+    private void proposeAfterMigration(
+            Command command, long timeoutNanos, Consumer<ProposalResult> listener) {
+        long remainingNanos = timeoutNanos - MIGRATION_POLL_NANOS;
+        if (remainingNanos > 0) {
+            environment.schedule(
+                    MIGRATION_POLL_NANOS, () -> propose(command, remainingNanos, listener));
+        } else {
+            listener.accept(new ProposalResult.NotCommitted("the cluster does not serve yet"));
+        }
     }
 
     /**
@@ -353,11 +370,14 @@ public final class MetadataLog {
         }
     }
 
-    /** See {@link ClusterChanges#allSupport}. Callable from any thread. */
-    public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
-        ClusterMetadata state = publishedMetadata;
-        return (state != null && state.supports(version))
-                || listener.allSupport(version, deadMembers);
+    /** See {@link ClusterChanges#mayUpgrade}. Callable from any thread. */
+    public boolean mayUpgrade() {
+        return listener.mayUpgrade();
+    }
+
+    /** See {@link MetadataLogListener#mayMigrate}. */
+    boolean mayMigrate() {
+        return listener.mayMigrate();
     }
 
     /** See {@link ClusterChanges#runsLatestVersion}. Callable from any thread. */

@@ -1,10 +1,8 @@
 package coterie.replication.membership;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.paxos.PaxosLog;
 import coterie.ring.NodeId;
-import java.util.List;
 
 /**
  * Receives the results and events of a node's {@link MetadataLog}, on the first shard's mailbox.
@@ -24,13 +22,16 @@ public interface MetadataLogListener {
      */
     void onUndecodable(String reason);
 
+    /** See {@link ClusterChanges#mayUpgrade}. Callable from any thread. */
+    default boolean mayUpgrade() {
+        return true;
+    }
+
     /**
-     * Whether every member supports the version, and none has set {@code upgrade.hold}. Callable
-     * from any thread.
-     *
-     * @param deadMembers members that need not support the version if they are disconnected
+     * Whether metadata that {@linkplain ClusterMetadata#needsMigration needs a migration} may be
+     * raised without an operator, although some members may be absent. Callable from any thread.
      */
-    default boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
+    default boolean mayMigrate() {
         return true;
     }
 

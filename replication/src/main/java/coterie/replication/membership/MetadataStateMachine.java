@@ -8,6 +8,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
 import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.migration.StoredMetadata;
 import coterie.ring.NodeId;
 import coterie.ring.RingChangeResult;
 import coterie.storage.binary.MalformedException;
@@ -66,7 +67,7 @@ final class MetadataStateMachine implements StateMachine {
             onUndecodable.accept("the command in slot " + slot + ": " + e.getMessage());
             return;
         }
-        CommandResult result = requireState().apply(decoded);
+        CommandResult result = StoredMetadata.apply(requireState(), decoded);
         state = result.state();
         RingChangeResult.Rejected rejection = result.rejection();
         if (rejection != null) {
@@ -87,14 +88,14 @@ final class MetadataStateMachine implements StateMachine {
 
     @Override
     public Bytes snapshot() {
-        return Bytes.copyOf(MetadataCodec.encode(requireState()));
+        return Bytes.copyOf(StoredMetadata.encode(requireState()));
     }
 
     /** The snapshot was already validated when it arrived from a peer or was read from disk. */
     @Override
     public void restore(Bytes snapshot) {
         try {
-            state = MetadataCodec.decodeState(snapshot.toArray());
+            state = StoredMetadata.decode(snapshot.toArray());
         } catch (MalformedException e) {
             throw new IllegalStateException("a malformed snapshot passed validation", e);
         }

@@ -192,6 +192,34 @@ public final class RingController {
         ClusterMetadata state = metadataLog.state();
         if (state != null) {
             regionClock.tick(state.membership(), leaseTerm.nanos());
+            if (state.needsMigration()) {
+                migrate(state);
+            }
+        }
+    }
+
+    /**
+     * Raises the version to one at which nodes serve. Unlike an upgrade, that waits neither for a
+     * dead member nor for a ring change, because a cluster that does not serve can deal with
+     * neither.
+     */
+    private void migrate(ClusterMetadata state) {
+        NodeId leader = metadataLog.view().leader();
+        if (leader == null) {
+            return;
+        }
+        if (!metadataLog.voters().contains(self)) {
+            // This node gets no heartbeats, and sends no reports whose replies would name new
+            // entries.
+            metadataLog.catchUp(leader);
+        }
+        // A leader of the last release would wait for every member and for the ring change.
+        if (leader.equals(self) || !metadataLog.runsLatestVersion(leader)) {
+            if (isUpgradeDue(state)) {
+                propose(new Command.Upgrade(ClusterVersion.LATEST, state.membership().epoch()));
+            } else if (metadataLog.mayMigrate()) {
+                propose(new Command.Upgrade(ClusterVersion.PREVIOUS, state.membership().epoch()));
+            }
         }
     }
 
@@ -218,7 +246,7 @@ public final class RingController {
                 && !hasPendingRingWork(state.membership())
                 && members.areAllReachable()
                 && !renewal.isLeaderSilent()
-                && !(state.supports(ClusterVersion.V0_3) && reportedClock.needsEarlyReport())
+                && !reportedClock.needsEarlyReport()
                 && lease.isValid(environment.nanos());
     }
 
@@ -245,7 +273,7 @@ public final class RingController {
         if (state == null || leader == null || transfers == null) {
             return;
         }
-        if (state.supports(ClusterVersion.V0_3) && reportedClock.needsEarlyReport()) {
+        if (reportedClock.needsEarlyReport()) {
             renewal.requestEarlyReport(environment.nanos());
         }
         RingReport report =
@@ -260,9 +288,7 @@ public final class RingController {
                 // make it a voter.
                 metadataLog.catchUp(leader);
             }
-            environment.send(
-                    leader,
-                    state.supports(ClusterVersion.V0_3) ? reportedClock.addTo(report) : report);
+            environment.send(leader, reportedClock.addTo(report));
         }
     }
 
@@ -312,6 +338,10 @@ public final class RingController {
         grantor.onLeadershipConfirmed(
                         confirmation, membership, epochSinceNanos, environment.nanos())
                 .forEach(reply -> environment.send(reply.to(), reply.grant()));
+        if (state.needsMigration()) {
+            migrate(state);
+            return;
+        }
         boolean isEpochAdopted =
                 grantor.canAdvanceRing(membership, confirmation.sinceNanos(), epochSinceNanos);
         Command command = driver.nextCommand(membership, isEpochAdopted, grantor.transfers());
@@ -323,7 +353,7 @@ public final class RingController {
         Command setLease = leaseTerm.commandIfDue(state, isEpochAdopted);
         if (command != null && isDue) {
             propose(command);
-        } else if (setLease != null && metadataLog.allSupport(ClusterVersion.V0_3, List.of())) {
+        } else if (setLease != null) {
             propose(setLease);
         } else if (isUpgradeDue(state)) {
             propose(new Command.Upgrade(ClusterVersion.LATEST, membership.epoch()));
@@ -335,23 +365,13 @@ public final class RingController {
         return !state.supports(ClusterVersion.LATEST)
                 && !state.needsOperatorToUpgrade()
                 && state.membership().pendingChange() == null
-                && metadataLog.allSupport(ClusterVersion.LATEST, List.of());
+                && metadataLog.mayUpgrade();
     }
 
     private void propose(Command command) {
         if (!isProposing) {
             isProposing = true;
-            metadataLog.propose(command, PROPOSAL_TIMEOUT_NANOS, this::onProposalResult);
-        }
-    }
-
-    private void onProposalResult(ProposalResult result) {
-        isProposing = false;
-        // A new cluster is not ready until its version is upgraded, so trigger that proposal now
-        // instead of at the next report.
-        if (result instanceof ProposalResult.Committed committed
-                && isUpgradeDue(committed.state())) {
-            environment.schedule(0, metadataLog::confirmLeadership);
+            metadataLog.propose(command, PROPOSAL_TIMEOUT_NANOS, _ -> isProposing = false);
         }
     }
 

@@ -1,7 +1,6 @@
 package coterie.replication.membership;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.MemberAddress;
@@ -52,18 +51,15 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
     }
 
     /** Another cluster may have the same initial members, so the leader proposes a random id. */
-    public void proposeClusterId(ClusterId randomId, BooleanSupplier allSupportClusterIds) {
+    public void proposeClusterId(ClusterId randomId) {
         propose(
                 _ -> new Command.Identify(randomId),
                 state -> state.id() != null,
-                _ ->
-                        self.equals(metadataLog.view().leader())
-                                && allSupportClusterIds.getAsBoolean());
+                _ -> self.equals(metadataLog.view().leader()));
     }
 
     /**
-     * Requires cluster version 0.7. Gives up if the directory turns out to be replaced. Raises a
-     * provisional fencing floor first.
+     * Gives up if the directory turns out to be replaced. Raises a provisional fencing floor first.
      *
      * @param mayTakeOver whether the directory may displace a registered one yet
      */
@@ -85,8 +81,7 @@ public record StartupProposals(NodeId self, MetadataLog metadataLog, Environment
                                 || state.directories().isReplaced(self, directory)
                                 || state.membership().formerMembers().contains(self),
                 state ->
-                        state.supports(ClusterVersion.V0_7)
-                                && state.membership().states().containsKey(self)
+                        state.membership().states().containsKey(self)
                                 && (state.directories().currentOf(self) == 0
                                         || mayTakeOver.getAsBoolean()));
     }

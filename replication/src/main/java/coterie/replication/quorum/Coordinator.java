@@ -12,7 +12,6 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.repair.hint.HintWriter;
@@ -34,7 +33,6 @@ import coterie.storage.HybridClock;
 import coterie.storage.version.CausalContext;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,37 +86,7 @@ public final class Coordinator {
         return prunedEntries;
     }
 
-    /**
-     * Session requests need a bucket's earlier values of N, which the metadata records only after
-     * the strong keys' replica count has been set.
-     */
-    private boolean mustAwaitSessionSupport(Quorum.@Nullable Kind kind) {
-        return kind == Quorum.Kind.SESSION && !shard.rings().metadata().strong().hasReplicaCount();
-    }
-
-    /**
-     * Delays a session request, which counts as in flight while it waits.
-     *
-     * @param retry receives the remaining timeout in nanoseconds
-     */
-    private void awaitSessionSupport(
-            long timeoutNanos, Consumer<? super Failure> onFailure, LongConsumer retry) {
-        if (shard.requestLimiter().admitOrReject(onFailure)) {
-            shard.awaitStrongReplicaCount(
-                    timeoutNanos,
-                    shard.requestLimiter().releaseOnCompletion(onFailure),
-                    shard.requestLimiter().<Long>releaseOnCompletion(retry::accept)::accept);
-        }
-    }
-
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
-        if (mustAwaitSessionSupport(request.kind())) {
-            awaitSessionSupport(
-                    request.timeoutNanos(),
-                    listener,
-                    remainingNanos -> get(request.withTimeout(remainingNanos), listener));
-            return;
-        }
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
         int memberCount = listSize(request.kind(), bucket);
         QuorumSpec quorum =
@@ -289,13 +257,6 @@ public final class Coordinator {
             put(request.withOptions(options.withAttempt(null)), listener);
             return;
         }
-        if (mustAwaitSessionSupport(options.kind())) {
-            awaitSessionSupport(
-                    request.timeoutNanos(),
-                    listener,
-                    remainingNanos -> put(request.withTimeout(remainingNanos), listener));
-            return;
-        }
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
         int memberCount = listSize(options.kind(), bucket);
         QuorumSpec quorum =
@@ -331,22 +292,17 @@ public final class Coordinator {
         }
     }
 
-    /**
-     * A write that replaces whatever it finds cannot be undone, and older releases cannot read
-     * tags.
-     */
+    /** A write that replaces whatever it finds cannot be undone. */
     private boolean acceptsAttempt(PutRequest request) {
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
         return request.action().canBeCancelled()
                 && bucket.conflict() == BucketProperties.Conflict.SIBLINGS
-                && !ReadBeforeWrite.replacesAll(request, bucket)
-                && shard.rings().metadata().supports(ClusterVersion.V0_7);
+                && !ReadBeforeWrite.replacesAll(request, bucket);
     }
 
     /** Executes a write that has been admitted, and needs no further read on this node. */
     public void put(PutRequest request, QuorumSpec quorum, Consumer<WriteOutcome> listener) {
-        PutRequest put = shard.rings().allowsCompression() ? request.compressed() : request;
-        new WriteDispatch(this, put, quorum, listener).advance();
+        new WriteDispatch(this, request.compressed(), quorum, listener).advance();
     }
 
     /** Coordinates a write that another node has forwarded. */

@@ -6,7 +6,6 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
@@ -259,7 +258,7 @@ public final class Outage {
                 bucket.kind().usesLocalList()
                         ? ring().localListSize(region)
                         : ring().nonStandbyCount();
-        return new QuorumRules(bucket, size, metadata.supports(ClusterVersion.V0_7), false);
+        return new QuorumRules(bucket, size, false);
     }
 
     private static QuorumSpec ownQuorum(QuorumRules rules, ReplicaCount count) {

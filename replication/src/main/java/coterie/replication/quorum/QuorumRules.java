@@ -6,7 +6,6 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.ShardContext;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -27,22 +26,16 @@ import org.jspecify.annotations.Nullable;
  * new ones.
  *
  * @param memberCount the number of nodes in the request's preference list
- * @param changesEnd false before cluster version 0.7, where requiring more could last for ever
  * @param namesN whether the client has chosen the N, and is therefore never failed for another
  */
-public record QuorumRules(
-        BucketProperties bucket, int memberCount, boolean changesEnd, boolean namesN) {
+public record QuorumRules(BucketProperties bucket, int memberCount, boolean namesN) {
 
     public static QuorumRules of(
             ShardContext shard,
             BucketProperties bucket,
             Quorum.Kind kind,
             @Nullable Integer requestedN) {
-        return new QuorumRules(
-                bucket,
-                shard.placement().listSize(kind),
-                shard.rings().metadata().supports(ClusterVersion.V0_7),
-                requestedN != null);
+        return new QuorumRules(bucket, shard.placement().listSize(kind), requestedN != null);
     }
 
     /**
@@ -199,7 +192,7 @@ public record QuorumRules(
     }
 
     QuorumSpec forWrite(QuorumSpec write) {
-        if (!changesEnd || !isAffectedByChange(write) || write.kind() == Quorum.Kind.SESSION) {
+        if (!isAffectedByChange(write) || write.kind() == Quorum.Kind.SESSION) {
             return write;
         }
         Quorum own = write.resolve(memberCount);
@@ -233,9 +226,6 @@ public record QuorumRules(
      * session requires only majorities.
      */
     private boolean mayRequire(int earlierN, QuorumSpec quorum) {
-        return changesEnd
-                && !namesN
-                && earlierN != bucket.n()
-                && quorum.kind() != Quorum.Kind.SESSION;
+        return !namesN && earlierN != bucket.n() && quorum.kind() != Quorum.Kind.SESSION;
     }
 }

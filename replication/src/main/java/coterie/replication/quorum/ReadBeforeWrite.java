@@ -147,11 +147,8 @@ final class ReadBeforeWrite {
         long nowMillis = shard.expiryCutoffMillis();
         ReadOutcome.Read visible = read.visibleToClient(bucket, nowMillis);
         Siblings touched =
-                shard.rings().metadata().supports(ClusterVersion.V0_5)
-                        ? read.siblings()
-                                .touched(expiresAtMillis, nowMillis, isLastWriteWins(bucket))
-                        : null;
-        // Older releases can only write a single value again.
+                read.siblings().touched(expiresAtMillis, nowMillis, isLastWriteWins(bucket));
+        // A single value that cannot be touched in place is written again.
         Content content = visible.siblings().onlyContent(expiresAtMillis);
         KeyWrite action =
                 touched != null

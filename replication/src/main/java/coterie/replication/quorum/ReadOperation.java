@@ -181,7 +181,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
                 round.quorum().required(),
                 !target.isPrimary(),
                 replies.knownDigest(request.key()),
-                // The whole local record provides the digest for older nodes.
+                // The whole local record provides the digest.
                 purpose == ReadPurpose.REPLACE_MARKERS && !target.node().equals(shard().self()));
     }
 
@@ -343,9 +343,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
     private void fail() {
         if (policy.mayBeLost(round, replies)) {
             // A primary that has not responded may have an intact copy.
-            boolean isCertain =
-                    !shard().rings().sharesLosses()
-                            || round.allPrimaries().allMatch(replies::hasReplied);
+            boolean isCertain = round.allPrimaries().allMatch(replies::hasReplied);
             replies.undecidedPrimaries().forEach(node -> recordState(node, ReplicaState.UNDECIDED));
             for (NodeId node : replies.primariesWithLoss()) {
                 recordState(node, isCertain ? ReplicaState.DATA_LOST : ReplicaState.UNDECIDED);

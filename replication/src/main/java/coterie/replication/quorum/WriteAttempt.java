@@ -255,11 +255,10 @@ final class WriteAttempt {
                         key,
                         local -> {
                             if (local.siblings().hasNoWrite()) {
-                                // A replica that is only unverified asks those that respond. Until
-                                // the upgrade is final, no write needs the earlier replicas.
+                                // A replica that is only unverified asks those that respond.
                                 readMajority(
                                         mayMissLoss ? ReadPurpose.MERGE : ReadPurpose.FIND_LOSS,
-                                        mayMissLoss && needsMajority() && rules().changesEnd(),
+                                        mayMissLoss && needsMajority(),
                                         onFound);
                             } else {
                                 onFound.accept(local.siblings());
@@ -278,9 +277,7 @@ final class WriteAttempt {
                         quorum.maxReplicaCount(),
                         shard.clusterClock().millis(),
                         shard.clusterClock().upperBoundMillis(),
-                        shard.rings().metadata().supports(ClusterVersion.V0_4)
-                                ? MapUpdate.MAX_ENTRIES
-                                : MapWrite.NO_BLOCKS,
+                        MapUpdate.MAX_ENTRIES,
                         request.options().attempt(),
                         recordsShares());
         newOperation().onMismatch(this::catchUp).start(write, write.readSiblings());

@@ -214,7 +214,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                 request.action() instanceof KeyWrite.UpdateMap
                         ? CausalContext.EMPTY
                         : store.clientContext();
-        payload = WritePayload.of(store, request.action(), shard().rings().metadata());
+        payload = WritePayload.of(store, request.action());
         // The whole record is kept for replicas that reject a delta, and for hints.
         reserveMemory(
                 (payload instanceof WritePayload.Patch ? payload.sent() : store.record().siblings())

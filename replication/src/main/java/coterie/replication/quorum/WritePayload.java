@@ -1,8 +1,6 @@
 package coterie.replication.quorum;
 
 import coterie.replication.api.KeyWrite;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.storage.Change;
 import coterie.storage.StoredRecord;
 import coterie.storage.version.EntryCounts;
@@ -29,9 +27,9 @@ sealed interface WritePayload {
     /** The changes to a large map. */
     record Patch(StoredRecord record, MapPatch patch) implements WritePayload {}
 
-    /** Chooses the smallest form that all members understand. */
-    static WritePayload of(Change.Store store, KeyWrite action, ClusterMetadata metadata) {
-        if (store.patch() != null && metadata.supports(ClusterVersion.V0_4)) {
+    /** Chooses the smallest form. */
+    static WritePayload of(Change.Store store, KeyWrite action) {
+        if (store.patch() != null) {
             return new Patch(store.record(), store.patch());
         }
         Siblings siblings = store.record().siblings();
@@ -43,8 +41,7 @@ sealed interface WritePayload {
         SiblingsDelta delta = null;
         if (action instanceof KeyWrite.StoreTouchedDelta) {
             delta = SiblingsDelta.withTouches(siblings, isKnown);
-        } else if (metadata.supports(ClusterVersion.V0_3)
-                && !(action instanceof KeyWrite.Restore)) {
+        } else if (!(action instanceof KeyWrite.Restore)) {
             delta = SiblingsDelta.of(siblings, isKnown);
         }
         return delta == null ? new Whole(store.record()) : new Delta(store.record(), delta);

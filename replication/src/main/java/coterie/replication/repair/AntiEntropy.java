@@ -151,7 +151,7 @@ public final class AntiEntropy {
     private void retryPendingRepairsPeriodically() {
         shard.trust().review(this::runPendingRepairs);
         repairContext.corruptRecords().review();
-        LegacyLossAssessment.startAllDue(shard, repairContext.corruptRecords());
+
         runPendingRepairs();
         long jitter = shard.environment().random().nextLong(RETRY_NANOS / 4);
         shard.environment().schedule(RETRY_NANOS + jitter, this::retryPendingRepairsPeriodically);
@@ -372,7 +372,10 @@ public final class AntiEntropy {
     public void onRollbackDetected(Runnable onDurable) {
         shard.trust()
                 .onRollbackDetected(() -> {
-                    shard.trust().review(this::runPendingRepairs);
+                    // A shard that waits for a migration begins its repairs when it starts.
+                    if (!shard.rings().metadata().needsMigration()) {
+                        shard.trust().review(this::runPendingRepairs);
+                    }
                     onDurable.run();
                 });
     }

@@ -81,7 +81,7 @@ final class LocalPurge {
     }
 
     /**
-     * An older release does not say when it stored a tombstone, but has kept it for long enough.
+     * If an invalid message has no times, the replicas have at least kept the entry long enough.
      */
     private long storedElsewhere(int index) {
         return storedElsewhereMillis.size() == requested.size()

@@ -1,7 +1,6 @@
 package coterie.replication.repair;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.RangeLosses;
 import coterie.replication.shard.Operation;
@@ -117,17 +116,13 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
 
     /**
      * Strong keys that may yet be repaired are given up only if the operator can mean nothing else.
-     * Older releases do not report theirs.
      */
     private Result result() {
         if (hasUnreportedLoss) {
             return Result.RANGES_REMAIN;
         }
         ClusterMetadata metadata = shard().rings().metadata();
-        if (metadata.strong().isInUse()
-                && (hasLostStrongKeys
-                        || (lacksStrongKeys && !hadLoss)
-                        || !metadata.supports(ClusterVersion.V0_7))) {
+        if (metadata.strong().isInUse() && (hasLostStrongKeys || (lacksStrongKeys && !hadLoss))) {
             return Result.STRONG_KEYS_REMAIN;
         }
         return hadLoss ? Result.ACCEPTED : Result.NO_LOSS;

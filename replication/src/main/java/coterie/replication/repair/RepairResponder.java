@@ -1,6 +1,5 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.LegacyLossGuard;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
@@ -70,7 +69,7 @@ public final class RepairResponder {
                     tombstoneCollector
                             .counterCompactor()
                             .serve(fold, reply -> shard.reply(from, reply));
-            case RepairRequest.IsWhole query -> shard.reply(from, legacyGuard().replyTo(query));
+
             case RepairRequest.VerifiedWithAll query -> {
                 boolean allVerified =
                         antiEntropy.isVerifiedWithAll(query.partition(), query.withinMillis());
@@ -97,14 +96,10 @@ public final class RepairResponder {
             return Reason.NOT_READY;
         }
         if (request instanceof RepairRequest.TreeNode
-                && legacyGuard().refusesComparison(from, request.partition())) {
+                && repairContext.corruptRecords().mayHideLostKeys(request.partition())) {
             return Reason.DATA_LOST;
         }
         return isValid(from, request) ? null : Reason.MISDIRECTED;
-    }
-
-    private LegacyLossGuard legacyGuard() {
-        return repairContext.corruptRecords().legacyGuard();
     }
 
     private boolean isValid(NodeId from, RepairRequest<?> request) {
@@ -131,7 +126,7 @@ public final class RepairResponder {
                                     collect.tombstones().stream().map(Purge::expected).toList());
             case RepairRequest.FoldTotals fold ->
                     !sharedReplicaCounts.isEmpty() && isInPartition(fold, fold.key());
-            case RepairRequest.VerifiedWithAll _, RepairRequest.IsWhole _ ->
+            case RepairRequest.VerifiedWithAll _ ->
                     shard.placement().readReplicas(request.partition()).contains(shard.self())
                             && shard.rings().topology().hasMember(from);
             case RepairRequest.FetchRecords fetch ->
@@ -232,11 +227,8 @@ public final class RepairResponder {
                                 } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
                                     repairContext.corruptRecords().recoverRecord(entry.key());
                                     // No record has this digest, so the peer asks for the key.
-                                    if (shard.rings().sharesLosses()) {
-                                        versions.add(
-                                                new ExpectedVersion(
-                                                        entry.key(), VersionDigest.NONE));
-                                    }
+                                    versions.add(
+                                            new ExpectedVersion(entry.key(), VersionDigest.NONE));
                                 }
                             }
                             PeerReply reply =

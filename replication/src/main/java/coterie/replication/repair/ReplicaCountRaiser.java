@@ -2,7 +2,6 @@ package coterie.replication.repair;
 
 import coterie.replication.api.QuorumChange;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.JobQueue;
@@ -66,20 +65,13 @@ public final class ReplicaCountRaiser {
     /** The n that a bucket's records must reach, and the settings that they come from. */
     public record Goal(int n, QuorumChange change) {
 
-        /**
-         * Returns the goals by bucket. Before cluster version 0.7, where no change ends, only a
-         * raised n has one.
-         */
+        /** Returns the goals by bucket. */
         public static Map<String, Goal> allIn(ClusterMetadata metadata) {
             Map<String, Goal> goals = new TreeMap<>();
             metadata.buckets()
                     .changing()
-                    .forEach((name, bucket) -> {
-                        Goal goal = new Goal(bucket.n(), bucket.quorumChange());
-                        if (metadata.supports(ClusterVersion.V0_7) || goal.lowestN() < goal.n) {
-                            goals.put(name, goal);
-                        }
-                    });
+                    .forEach((name, bucket) ->
+                            goals.put(name, new Goal(bucket.n(), bucket.quorumChange())));
             return goals;
         }
 
@@ -318,7 +310,7 @@ public final class ReplicaCountRaiser {
                 && pass.plan.epoch.equals(query.epoch())
                 && pass.plan.goal.change.checkId() == query.checkId()
                 && (pass.plan.goal.lowestN() == pass.plan.goal.n
-                        || !corruptRecords.legacyGuard().mustKeep(query.bucket()));
+                        || !corruptRecords.hasUnsharedLoss(query.bucket()));
     }
 
     /** Adds, for each bucket, the partitions whose keys may still lack replicas. */

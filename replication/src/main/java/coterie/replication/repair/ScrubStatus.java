@@ -1,7 +1,6 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Losses;
-import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
@@ -27,11 +26,6 @@ public record ScrubStatus(
 
     /** The status before the first pass. */
     public static final ScrubStatus NONE = new ScrubStatus(false, 0, 0, 0, 0, 0, true, Losses.NONE);
-
-    /** Releases before 0.6 report no losses. */
-    public ScrubStatus {
-        lost = Objects.requireNonNullElse(lost, Losses.NONE);
-    }
 
     /** See {@link Losses#namingOnly}. */
     public ScrubStatus namingOnly(Predicate<String> buckets) {

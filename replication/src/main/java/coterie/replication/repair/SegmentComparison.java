@@ -5,7 +5,6 @@ import coterie.replication.repair.LeafComparison.ComparisonScope;
 import coterie.replication.shard.CallFailure;
 import coterie.replication.shard.PeerCall;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.HashRange;
@@ -102,16 +101,12 @@ final class SegmentComparison {
                                     new RepairRequest.Segments(
                                             id, shard.epoch(), commonRecords.partition(), query),
                             reply -> onPeerDigests(range, local, reply),
-                            failure -> onFailure(range, failure));
+                            this::onFailure);
         }
     }
 
-    private void onFailure(Range range, CallFailure failure) {
-        PeerReply.Refused rejection = failure.rejection();
-        if (rejection != null && rejection.reason() == PeerReply.Reason.UNSUPPORTED) {
-            addScope(range); // an older release can only list keys
-            divideNext();
-        } else if (rejection == null && failure.state() == ReplicaState.TIMEOUT) {
+    private void onFailure(CallFailure failure) {
+        if (failure.rejection() == null && failure.state() == ReplicaState.TIMEOUT) {
             onAborted.accept(RepairSession.Outcome.TIMED_OUT);
         } else {
             onAborted.accept(RepairSession.Outcome.of(failure));

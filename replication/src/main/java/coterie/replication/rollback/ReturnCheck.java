@@ -72,30 +72,52 @@ record ReturnCheck(
     record Progress(
             long elapsedNanos, boolean isTrusted, boolean isLossRecorded, boolean hasServed) {}
 
-    enum Action {
-        /** Wait for replies. The node does not count for strict reads, and does not vote. */
-        HOLD,
-        /** Record that data was lost, so that it is repaired. The node may serve afterwards. */
-        REPAIR,
-        SERVE,
-        /** Share nothing, and exit. */
-        REFUSE
+    /**
+     * What a returning directory may do. It begins in {@link #CHECKING}, and each reply or timeout
+     * can move it:
+     *
+     * <pre>
+     * CHECKING, QUARANTINED  to any state
+     * REPAIRING*             to any state; once the loss is recorded, never back
+     * UNCONFIRMED            to CURRENT on the first reply
+     * UNCONFIRMED, CURRENT   to REPAIRING or REFUSED, if a late reply proves a rollback
+     * REFUSED                to none: the process exits
+     * </pre>
+     */
+    enum State {
+        /** It waits for replies. It does not count for strict reads, and does not vote. */
+        CHECKING,
+
+        /**
+         * Like {@link #CHECKING}, but it may be outdated, so it shares no records with any member.
+         */
+        QUARANTINED,
+
+        /** It was rolled back, and its shards must record that, so that they are repaired. */
+        REPAIRING,
+
+        /** Like {@link #REPAIRING}, but a member that has not replied may yet prove it outdated. */
+        REPAIRING_IN_QUARANTINE,
+
+        /** It serves because the wait has ended, but no member has confirmed that it is current. */
+        UNCONFIRMED,
+
+        /** It serves, and records that it is current. */
+        CURRENT,
+
+        REFUSED;
+
+        boolean isQuarantined() {
+            return this == QUARANTINED || this == REPAIRING_IN_QUARANTINE || this == REFUSED;
+        }
     }
 
     /**
-     * @param refusal the cause of {@link Action#REFUSE}
+     * @param refusal the cause of {@link State#REFUSED}
      * @param awaited the members without whose replies a copy does not serve
-     * @param isQuarantined whether the node shares no records, even with members that have replied
-     * @param isCurrent whether the directory may record that it is current now
      * @param risk why a directory that is not refused may still bring deleted keys back
      */
-    record Verdict(
-            Action action,
-            @Nullable Refusal refusal,
-            List<NodeId> awaited,
-            boolean isQuarantined,
-            boolean isCurrent,
-            Risk risk) {}
+    record Verdict(State state, @Nullable Refusal refusal, List<NodeId> awaited, Risk risk) {}
 
     enum Risk {
         NONE,
@@ -131,7 +153,7 @@ record ReturnCheck(
             refusal = purge;
         }
         if (refusal != null) {
-            return new Verdict(Action.REFUSE, refusal, List.of(), true, false, Risk.NONE);
+            return new Verdict(State.REFUSED, refusal, List.of(), Risk.NONE);
         }
 
         Set<NodeId> replied = replies.stream().map(Reply::member).collect(Collectors.toSet());
@@ -145,30 +167,29 @@ record ReturnCheck(
                         && !progress.hasServed
                         && !members.removed.containsAll(pending)
                         && (!isRolledBack || isStillRefused());
-        Action action;
-        if (isRolledBack && !progress.isLossRecorded && !awaitsAll) {
-            action = Action.REPAIR;
-        } else if (progress.hasServed || (!awaitsAll && hasWaited(pending, members, progress))) {
-            action = Action.SERVE;
-        } else {
-            action = Action.HOLD;
-        }
         // One member may know of the rollback, and only another one of the purge. A copy that has
-        // heard
-        // of a later purge therefore shares nothing for as long as a possible witness has not
-        // replied.
+        // heard of
+        // a later purge therefore shares nothing for as long as a possible witness has not replied.
+        boolean mayBeOutdated =
+                !progress.hasServed && !isAccepted && (isFromThePast || purge != null);
         boolean isQuarantined =
-                action != Action.SERVE
-                        && !progress.hasServed
-                        && !isAccepted
-                        && (isFromThePast || purge != null)
-                        && (progress.elapsedNanos < TIMEOUT_NANOS || (awaitsAll && purge != null));
+                (mayBeOutdated && progress.elapsedNanos < TIMEOUT_NANOS)
+                        || (awaitsAll && (isStillRefused() || (mayBeOutdated && purge != null)));
+        State state;
+        if (isRolledBack && !progress.isLossRecorded && !awaitsAll) {
+            state = isQuarantined ? State.REPAIRING_IN_QUARANTINE : State.REPAIRING;
+        } else if (progress.hasServed || (!awaitsAll && hasWaited(pending, members, progress))) {
+            state =
+                    replies.isEmpty() && !members.others.isEmpty()
+                            ? State.UNCONFIRMED
+                            : State.CURRENT;
+        } else {
+            state = isQuarantined ? State.QUARANTINED : State.CHECKING;
+        }
         return new Verdict(
-                action,
+                state,
                 null,
                 awaitsAll ? pending : List.of(),
-                isQuarantined || (awaitsAll && isStillRefused()),
-                action == Action.SERVE && (!replies.isEmpty() || members.others.isEmpty()),
                 isFromThePast ? risk(purge, replies) : Risk.NONE);
     }
 
@@ -198,7 +219,10 @@ record ReturnCheck(
                         || replies.stream().anyMatch(this::showsThePast));
     }
 
-    /** Less than a checkpoint, such as the end of a commit log, is too brief for a purge. */
+    /**
+     * Ignores the log position. A directory that lacks only the writes since its last checkpoint is
+     * seconds old, so it cannot have missed a purged tombstone.
+     */
     private boolean showsThePast(Reply reply) {
         return !history.isConsistentWith(reply.witnessed.withPosition(0));
     }

@@ -2,11 +2,11 @@ package coterie.replication.rollback;
 
 import coterie.replication.membership.metadata.MemberDirectories.Registration;
 import coterie.replication.rollback.PurgeHistory.Acceptance;
-import coterie.replication.rollback.ReturnCheck.Action;
 import coterie.replication.rollback.ReturnCheck.Members;
 import coterie.replication.rollback.ReturnCheck.Progress;
 import coterie.replication.rollback.ReturnCheck.Reply;
 import coterie.replication.rollback.ReturnCheck.Risk;
+import coterie.replication.rollback.ReturnCheck.State;
 import coterie.replication.rollback.ReturnCheck.Verdict;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
@@ -82,7 +82,6 @@ public final class RollbackGuard implements RollbackWitnesses {
     private final long startedNanos;
     private final Map<NodeId, Reply> replies = new TreeMap<>();
     private final Set<NodeId> disconnectedMembers = new TreeSet<>();
-    private final Set<NodeId> membersTrackingPositions = new TreeSet<>();
     private final Set<NodeId> membersStoringThisRun = new TreeSet<>();
     private Loss loss = Loss.NONE;
     private boolean isTrusted;
@@ -127,12 +126,9 @@ public final class RollbackGuard implements RollbackWitnesses {
         this.runOrder = Math.max(history.nextOrder(), environment.wallMillis());
         this.checkpointPosition = port.position();
         this.startedNanos = environment.nanos();
-        this.verdict = new Verdict(Action.HOLD, null, List.of(), false, false, Risk.NONE);
+        this.verdict = new Verdict(State.CHECKING, null, List.of(), Risk.NONE);
         this.acceptance = history.purges().acceptance();
-        this.uncheckedMembers =
-                check.hasPast() && port.areAllMembersWitnesses()
-                        ? Set.copyOf(port.otherMembers())
-                        : Set.of();
+        this.uncheckedMembers = check.hasPast() ? Set.copyOf(port.otherMembers()) : Set.of();
         this.watermark = new PurgeWatermark(environment, history);
         this.witness =
                 new Witness(
@@ -187,12 +183,12 @@ public final class RollbackGuard implements RollbackWitnesses {
     /** Whether this node may send requests and replies to the member. Thread-safe. */
     public boolean mayShareRecordsWith(NodeId member) {
         // In the opposite order of their updates.
-        return !uncheckedMembers.contains(member) && !verdict.isQuarantined();
+        return !uncheckedMembers.contains(member) && !verdict.state().isQuarantined();
     }
 
     /** Whether the directory may displace another: it is new, or a member has let it pass. */
     public boolean mayTakeOver() {
-        return !check.hasPast() || verdict.isCurrent();
+        return !check.hasPast() || isCurrent();
     }
 
     /** See {@link ProcessRun#runOrder}. */
@@ -319,7 +315,7 @@ public final class RollbackGuard implements RollbackWitnesses {
     /** The members' evidence of a rollback must stay until the directory has recorded it. */
     private boolean mayAnnounceRun() {
         return isRunSaved
-                && verdict.action() != Action.REFUSE
+                && verdict.state() != State.REFUSED
                 && !hasUnrecordedLoss()
                 && !mayHaveSuccessor();
     }
@@ -345,15 +341,9 @@ public final class RollbackGuard implements RollbackWitnesses {
 
     /** Checks a member's record of this node against the data directory. */
     public void onMessage(NodeId from, WitnessReply reply) {
-        if (reply.position() != WitnessReply.POSITION_NOT_SUPPORTED) {
-            membersTrackingPositions.add(from);
-        }
         ProcessRun witnessedRun =
                 new ProcessRun(
-                        reply.runId(),
-                        reply.checkpoint(),
-                        Math.max(0, reply.position()),
-                        reply.runOrder());
+                        reply.runId(), reply.checkpoint(), reply.position(), reply.runOrder());
         boolean storesThisRun = witnessedRun.id() == inputs.runId();
         if (!replies.containsKey(from)) {
             onFirstReply(
@@ -393,7 +383,7 @@ public final class RollbackGuard implements RollbackWitnesses {
      */
     private void updateStatus() {
         Verdict previous = verdict;
-        if (previous.action() == Action.REFUSE) {
+        if (previous.state() == State.REFUSED) {
             return;
         }
         List<NodeId> others = port.otherMembers();
@@ -409,7 +399,7 @@ public final class RollbackGuard implements RollbackWitnesses {
         if (next.risk() != previous.risk()) {
             onRisk(next.risk());
         }
-        isCheckComplete = wasComplete || next.action() == Action.SERVE;
+        isCheckComplete = wasComplete || isCurrent() || next.state() == State.UNCONFIRMED;
         isVerifiedByPeer = !hasUnrecordedLoss() && (!replies.isEmpty() || others.isEmpty());
         haveAllReplied |= isCheckComplete && replies.keySet().containsAll(others);
         if (wasWithheld && isCheckComplete) {
@@ -419,25 +409,30 @@ public final class RollbackGuard implements RollbackWitnesses {
                 mayAnnounceRun()
                         ? others.stream()
                                 .filter(member ->
-                                        membersTrackingPositions.contains(member)
+                                        replies.containsKey(member)
                                                 && !disconnectedMembers.contains(member))
                                 .toList()
                         : List.of();
-        updateSharing(previous.isQuarantined());
+        updateSharing(previous.state().isQuarantined());
         if (isCheckComplete && !wasComplete) {
             port.onCheckComplete();
         }
-        if (next.action() == Action.REPAIR && loss == Loss.NONE) {
+        if ((next.state() == State.REPAIRING || next.state() == State.REPAIRING_IN_QUARANTINE)
+                && loss == Loss.NONE) {
             recordLoss();
-        } else if (next.isCurrent() && currentAtSavedNanos == null && isFirstSaveUrgent()) {
+        } else if (isCurrent()
+                && currentAtSavedNanos == null
+                && (!check.hasPast() || check.awaitsAllMembers())) {
+            // If the node crashed before this save, its next start would take the directory for a
+            // new one, or
+            // wait for all members again.
             currentAtSavedNanos = environment.nanos();
             witness.save();
         }
     }
 
-    /** Until then, the directory would pass for a new one, or wait for all members again. */
-    private boolean isFirstSaveUrgent() {
-        return !check.hasPast() || check.awaitsAllMembers();
+    private boolean isCurrent() {
+        return verdict.state() == State.CURRENT;
     }
 
     private Verdict currentVerdict(List<NodeId> others) {
@@ -481,7 +476,7 @@ public final class RollbackGuard implements RollbackWitnesses {
         Set<NodeId> unchecked = new TreeSet<>(uncheckedMembers);
         boolean hasShrunk = unchecked.removeAll(replies.keySet());
         uncheckedMembers = Set.copyOf(unchecked);
-        if (!verdict.isQuarantined() && (wasQuarantined || hasShrunk)) {
+        if (!verdict.state().isQuarantined() && (wasQuarantined || hasShrunk)) {
             port.onSharingAllowed();
         }
     }
@@ -499,7 +494,7 @@ public final class RollbackGuard implements RollbackWitnesses {
         watermark.readClocks();
         if (port.position() > checkpointPosition) {
             takeCheckpoint();
-        } else if (verdict.isCurrent()
+        } else if (isCurrent()
                 && (currentAtSavedNanos == null
                         || environment.nanos() - currentAtSavedNanos >= IDLE_SAVE_NANOS)) {
             witness.save();
@@ -527,10 +522,10 @@ public final class RollbackGuard implements RollbackWitnesses {
         if (!check.hasPast()) {
             history = history.withLocalRunsFrom(predecessorOrder());
         }
-        if (verdict.isCurrent()) {
+        if (isCurrent()) {
             currentAtSavedNanos = environment.nanos();
             history = history.withCurrentAt(advancedCurrentAt(history));
-        } else if (verdict.action() == Action.REFUSE) {
+        } else if (verdict.state() == State.REFUSED) {
             // A late reply can refuse a directory that has served.
             history = history.withCurrentAt(check.history().currentAtMillis());
         }
@@ -577,12 +572,12 @@ public final class RollbackGuard implements RollbackWitnesses {
      */
     private PurgeHistory purgeHistory() {
         PurgeHistory atStart = check.history().purges();
-        boolean isAdmitted = verdict.isCurrent() || !check.hasPast();
+        boolean isAdmitted = isCurrent() || !check.hasPast();
         return new PurgeHistory(
                 watermark.readClocks(),
                 isAdmitted ? watermark.millis() : atStart.watermarkMillis(),
                 verdict.refusal() instanceof Refusal.Outdated
-                        || (atStart.wasRefused() && !verdict.isCurrent()),
+                        || (atStart.wasRefused() && !isCurrent()),
                 acceptance);
     }
 

@@ -16,9 +16,6 @@ public interface RollbackPort {
     /** Whether the member is being removed as dead, and so will never respond. */
     boolean isRemoved(NodeId member);
 
-    /** Whether all members respond to a query, which version 0.1.0 does not. */
-    boolean areAllMembersWitnesses();
-
     /** The directory that the metadata names as this member's, if any. */
     @Nullable Registration registeredDirectory();
 

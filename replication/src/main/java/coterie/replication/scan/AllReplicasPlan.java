@@ -54,7 +54,7 @@ record AllReplicasPlan(
                 request.r() != null || request.needsOverlap(),
                 () -> expectedSets(request, rules, required.kind(), list, n),
                 mustBeComplete,
-                rules.changesEnd() ? largestN : Math.max(n, bucket.n()));
+                largestN);
     }
 
     private static List<ReplicaSet> expectedSets(
@@ -73,13 +73,7 @@ record AllReplicasPlan(
                 isForDelete
                         ? rules.forReplacingRead(read, request.r() != null)
                         : rules.forOverlappingRead(read, request.r() != null);
-        // Clients fail a partial prefix delete, and would for as long as the upgrade is held.
-        boolean ignoresEarlierN = isForDelete && !rules.changesEnd();
-        return joint.extras().stream()
-                .filter(extra -> !ignoresEarlierN || extra.n() == n)
-                .map(extra -> ReplicaSet.of(list, extra))
-                .distinct()
-                .toList();
+        return joint.extras().stream().map(extra -> ReplicaSet.of(list, extra)).distinct().toList();
     }
 
     @Override

@@ -67,7 +67,7 @@ final class DamageReporter {
             table.saveAll(markers.stream().map(RepairTable::clearing).toList(), this::onReported);
         }
         // A stopped shard does not know yet what a salvage will find.
-        if (isReporting || !rings.sharesLosses() || trust.isClean() || shard.engine().isStopped()) {
+        if (isReporting || trust.isClean() || shard.engine().isStopped()) {
             return;
         }
         // The damage of a directory that is about to be refused is not the member's.
@@ -97,7 +97,7 @@ final class DamageReporter {
                                 .toList());
             }
         }
-        Report storedLoss = trust.legacyMarkers().nextReport();
+        Report storedLoss = trust.markedLosses().nextReport();
         if (storedLoss != null) {
             return storedLoss;
         }

@@ -1,6 +1,5 @@
 package coterie.replication.shard;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;
@@ -35,7 +34,6 @@ public final class ExpiryLoop {
     private final boolean isForStrongKeys;
     private final PageWindow window;
     private final Handler handler;
-    private boolean isStarted;
     private boolean isFirstPage;
     private long previousUntilMillis = Long.MIN_VALUE;
     private volatile long oldestDueMillis = Value.NEVER;
@@ -103,12 +101,8 @@ public final class ExpiryLoop {
         shard.engine().update(List.copyOf(steps.values()));
     }
 
-    /** Starts the loop, unless it is running or no value can have an expiry yet. */
-    public void startIfSupported() {
-        if (!isStarted && shard.rings().metadata().supports(ClusterVersion.V0_3)) {
-            isStarted = true;
-            schedulePass();
-        }
+    public void start() {
+        schedulePass();
     }
 
     /** How long the first row of the latest pass has been due, or 0. Thread-safe. */

@@ -29,9 +29,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Knows whether a shard's replicas may lack data, from its pending repairs and the metadata log.
@@ -46,7 +44,7 @@ public final class ReplicaTrust {
     private final ReplicaPlacement placement;
     private final List<PartitionId> partitions;
     private final RepairTable table;
-    private final LegacyLossMarkers legacyMarkers;
+    private final MarkedLosses markedLosses;
     private final DamageReporter reporter;
 
     /** Partitions whose comparisons with the current ring's replicas are not recorded yet. */
@@ -69,7 +67,7 @@ public final class ReplicaTrust {
         this.placement = new ReplicaPlacement(self, rings);
         this.partitions = partitions;
         this.table = new RepairTable(engine);
-        this.legacyMarkers = new LegacyLossMarkers(self, table, rings, partitions, this::publish);
+        this.markedLosses = new MarkedLosses(self, table, rings, partitions);
         this.reporter = new DamageReporter(node, shard, rings, table, this, partitions);
         publish();
         toReschedule.addAll(reportedPartitions);
@@ -93,7 +91,7 @@ public final class ReplicaTrust {
         Replicas replicas = placement.readReplicas(partition);
         return new Evidence(
                 losses().isLost(partition, bucket, n < lowestN ? n : Integer.MAX_VALUE)
-                        || legacyMarkers.lostN(partition, bucket) >= Math.min(n, lowestN),
+                        || markedLosses.lostN(partition, bucket) >= Math.min(n, lowestN),
                 damageOf(partition),
                 uncomparedPeers(partition).stream().map(replicas::position).sorted().toList(),
                 Math.max(n, properties.n()),
@@ -104,7 +102,7 @@ public final class ReplicaTrust {
     /** An only replica has nothing to wait for. */
     private Damage damageOf(PartitionId partition) {
         if (hasUnreportedDamage(partition)
-                && !legacyMarkers.isOnlyReplica(partition, Replicas.MAX_COUNT)) {
+                && !markedLosses.isOnlyReplica(partition, Replicas.MAX_COUNT)) {
             return Damage.UNREPORTED;
         }
         return losses().damagedOn(self).contains(partition) ? Damage.REPORTED : Damage.NONE;
@@ -127,13 +125,11 @@ public final class ReplicaTrust {
      * take its gaps for absent keys.
      */
     public boolean mayBeCompared(PartitionId partition) {
-        return !rings.sharesLosses()
-                || isClean()
-                || !(hasUnreportedDamage(partition) || legacyMarkers.lostN(partition) > 0);
+        return isClean() || !(hasUnreportedDamage(partition) || markedLosses.lostN(partition) > 0);
     }
 
-    public LegacyLossMarkers legacyMarkers() {
-        return legacyMarkers;
+    public MarkedLosses markedLosses() {
+        return markedLosses;
     }
 
     /** Whether no partition is unverified or damaged. Thread-safe. */
@@ -300,7 +296,7 @@ public final class ReplicaTrust {
 
     /** Follows {@link #onRingChanged}, if the epoch has changed too. */
     public void onMetadataChanged(ClusterMetadata before) {
-        legacyMarkers.onMetadataChanged(before);
+        markedLosses.onMetadataChanged(before);
         publish();
         reporter.advance();
     }
@@ -316,18 +312,9 @@ public final class ReplicaTrust {
         onComparisonsDue.run();
     }
 
-    /**
-     * See {@link LegacyLossMarkers#accept}. From cluster version 0.8, the metadata log accepts lost
-     * ranges, and a report that is still in flight would undo that.
-     *
-     * @param listener receives whether this shard keeps no range lost by itself
-     */
-    public void acceptMarkedLosses(@Nullable String bucket, Consumer<Boolean> listener) {
-        if (rings.sharesLosses()) {
-            listener.accept(partitions.stream().allMatch(id -> legacyMarkers.lostN(id) == 0));
-        } else {
-            legacyMarkers.accept(bucket, () -> listener.accept(true));
-        }
+    /** Whether this shard knows of a lost range that the metadata log lacks. */
+    public boolean hasUnreportedLoss() {
+        return partitions.stream().anyMatch(partition -> markedLosses.lostN(partition) > 0);
     }
 
     /**
@@ -362,7 +349,7 @@ public final class ReplicaTrust {
             } else if (row.reason() == LOSS_MARKER && !partitions.contains(row.partition())) {
                 table.clear(row);
             } else if (row.reason() == LOSS_MARKER) {
-                legacyMarkers.review(row);
+                markedLosses.review(row);
             }
         }
         List.copyOf(toReschedule).forEach(this::reschedule);
@@ -420,7 +407,7 @@ public final class ReplicaTrust {
     /** Every replica knows of a loss, but only those that should have the records name it. */
     private boolean namesLoss(PartitionId partition) {
         int n = losses().lostN(partition);
-        return legacyMarkers.lostN(partition) > 0
+        return markedLosses.lostN(partition) > 0
                 || (n > 0 && placement.readReplicas(partition).contains(self, n));
     }
 }

@@ -2,7 +2,6 @@ package coterie.replication.shard;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -35,18 +34,8 @@ public final class Rings {
         return isNewEpoch;
     }
 
-    /** Whether lost keys are records that spread, and lost ranges are in the metadata. */
-    public boolean sharesLosses() {
-        return metadata.supports(ClusterVersion.V0_8);
-    }
-
     public ClusterMetadata metadata() {
         return metadata;
-    }
-
-    /** Whether every member can read compressed values. */
-    public boolean allowsCompression() {
-        return metadata.supports(ClusterVersion.V0_4);
     }
 
     public Topology topology() {

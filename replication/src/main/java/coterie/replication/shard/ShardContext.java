@@ -203,7 +203,7 @@ public final class ShardContext {
     }
 
     public void reply(NodeId to, PeerReply reply) {
-        quarantine.send(to, positionReporter.beforeReplyTo(to, reply, rings().metadata()));
+        quarantine.send(to, positionReporter.beforeReplyTo(to, reply));
     }
 
     /** See {@link Quarantine#release}. */
@@ -317,8 +317,7 @@ public final class ShardContext {
 
     /**
      * Delays a request until the metadata sets the replica count of strong keys. Before that, a
-     * strong request could mistake a minority for a majority, and a session could miss a change of
-     * N, because earlier values of N are recorded only from then on.
+     * strong request could mistake a minority for a majority.
      *
      * @param onReady receives the remaining timeout in nanoseconds
      */
@@ -329,8 +328,7 @@ public final class ShardContext {
         } else if (timeoutNanos <= METADATA_POLL_NANOS) {
             onFailure.accept(
                     new Failure.NotReady(
-                            "strong keys and sessions are available once the voters agree that"
-                                    + " every member supports them"));
+                            "strong keys are available once the voters have agreed on their replica count"));
         } else {
             long deadline = environment().nanos() + timeoutNanos;
             environment()

@@ -1,7 +1,5 @@
 package coterie.replication.shard;
 
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.ring.NodeId;
@@ -36,9 +34,9 @@ final class StoragePositionReporter {
      * smaller commits cause no more messages. Any other reply follows the report in the same
      * packet.
      */
-    PeerReply beforeReplyTo(NodeId member, PeerReply reply, ClusterMetadata metadata) {
+    PeerReply beforeReplyTo(NodeId member, PeerReply reply) {
         PeerReply toSend = reply;
-        if (reply instanceof PeerReply.Stored && metadata.supports(ClusterVersion.V0_7)) {
+        if (reply instanceof PeerReply.Stored) {
             PositionReport report = takeDueReport(member);
             toSend =
                     report == null

@@ -70,7 +70,7 @@ final class StrongCoordinator {
                 read(request, readAttempts, (_, _) -> {}, listener);
             }
         } else {
-            propose(shard.rings().allowsCompression() ? request.compressed() : request, listener);
+            propose(request.compressed(), listener);
         }
     }
 

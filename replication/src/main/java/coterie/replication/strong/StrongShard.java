@@ -315,19 +315,17 @@ public final class StrongShard {
     /** Advances the partitions to the epoch that the node knows at start-up. */
     public void start() {
         partitions.onRingChanged();
-        expiry.startIfSupported();
+        expiry.start();
     }
 
     public void onRingChanged() {
         partitions.onRingChanged();
         sweeps.onRingChanged();
-        expiry.startIfSupported();
     }
 
     /** Called when the cluster metadata changes without a new epoch. */
     public void onMetadataChanged() {
         partitions.onMetadataChanged();
-        expiry.startIfSupported();
     }
 
     /** Schedules a sweep, because the member may have missed votes. */

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * @param maxFrameBytes the longest frame that it accepts
  * @param features a bit for each optional feature; unknown bits are ignored
  * @param initialMembers the fingerprint of its list of initial members
- * @param runId the random id of this run of its process, or 0 if omitted
+ * @param runId the random id of this run of its process
  * @param clusterId the cluster's unique id from the metadata, or null if unknown
  * @param movedPeers the sender's peers that have announced an address which its metadata lacks
- * @param directory the sender's data directory, or null before 0.7.0
+ * @param directory the sender's data directory, or null if it has announced none
  */
 record Greeting(
         ClusterId bootstrapId,
@@ -52,76 +52,22 @@ record Greeting(
     /** The feature bit of an initial member whose cluster has not formed yet. */
     static final long NEW_MEMBER_BIT = 128;
 
+    /** The feature bits that every release from {@link ClusterVersion#PREVIOUS} on announces. */
+    static final long REQUIRED_FEATURES = 0b111_0111_1011;
+
     /** The feature bits of this build. */
-    static final long FEATURES = featuresOf(ClusterVersion.LATEST);
+    static final long FEATURES = 0b1111_0111_1011;
 
     Greeting {
         incarnations = List.copyOf(incarnations);
     }
 
-    /** Creates a greeting without the optional trailing fields. */
-    Greeting(
-            ClusterId bootstrapId,
-            NodeId node,
-            int loopIndex,
-            int loopCount,
-            List<Long> incarnations,
-            Epoch epoch,
-            HostPort peerAddress,
-            HostPort httpAddress,
-            int maxFrameBytes,
-            long features) {
-        this(
-                bootstrapId,
-                node,
-                loopIndex,
-                loopCount,
-                incarnations,
-                epoch,
-                peerAddress,
-                httpAddress,
-                maxFrameBytes,
-                features,
-                InitialMemberFingerprint.UNKNOWN,
-                0,
-                null,
-                Map.of(),
-                null);
-    }
-
-    /** The feature bits that a release announces. */
-    static long featuresOf(ClusterVersion version) {
-        return switch (version) {
-            case V0_1 -> 0;
-            case V0_2 -> 0b11;
-            case V0_3 -> 0b1011;
-            case V0_4 -> 0b1_1011;
-            case V0_5 -> 0b11_1011;
-            case V0_6 -> 0b111_1011;
-            case V0_7 -> 0b1_0111_1011;
-            case V0_8 -> 0b11_0111_1011;
-            case V0_9 -> 0b111_0111_1011;
-            case V0_10 -> 0b1111_0111_1011;
-        };
-    }
-
-    boolean supports(ClusterVersion version) {
-        return (features & featuresOf(version)) == featuresOf(version);
-    }
-
     /** The newest version that the node's release supports. */
     ClusterVersion supportedVersion() {
-        ClusterVersion supported = ClusterVersion.V0_1;
-        for (ClusterVersion version : ClusterVersion.values()) {
-            if (supports(version)) {
-                supported = version;
-            }
-        }
-        return supported;
+        return has(FEATURES) ? ClusterVersion.LATEST : ClusterVersion.PREVIOUS;
     }
 
-    /** The newest version to which the node lets the cluster upgrade automatically. */
-    ClusterVersion acceptedVersion() {
-        return (features & UPGRADE_HOLD_BIT) == 0 ? supportedVersion() : ClusterVersion.V0_1;
+    boolean has(long bits) {
+        return (features & bits) == bits;
     }
 }

@@ -1,5 +1,6 @@
 package coterie.replication.transport;
 
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.ClusterId;
@@ -142,7 +143,7 @@ final class Handshake {
 
     private static Map<NodeId, HostPort> readMovedPeers(Input in) throws MalformedException {
         Map<NodeId, HostPort> moved = new TreeMap<>();
-        for (int left = in.remaining() == 0 ? 0 : in.count(1); left > 0; left--) {
+        for (int left = in.count(1); left > 0; left--) {
             moved.put(new NodeId(in.text()), HostPort.parse(in.text()));
         }
         return moved;
@@ -198,7 +199,7 @@ final class Handshake {
         return isNonMemberRequest
                 ? new NonMemberRequest(
                         Buffer.buffer(NonMemberFrame.readPayload(in)), negotiate(version))
-                : validate(readGreeting(in), version);
+                : readGreeting(in, version);
     }
 
     /** Returns the highest version that both sides support. */
@@ -239,9 +240,8 @@ final class Handshake {
         if (peer == null) {
             return rejectUnknownNode(greeting);
         }
-        if (!greeting.supports(peers.requiredVersion())) {
-            // An older node would ignore parts of the cluster metadata,
-            // including the access tokens.
+        if (!greeting.supportedVersion().isAtLeast(peers.requiredVersion())) {
+            // That node would skip commands of the metadata log, and could not read its snapshots.
             return new Rejected(
                     RejectionReason.INCOMPATIBLE_VERSION,
                     "node " + node + " runs an older version, and the cluster's upgrade is final");
@@ -261,6 +261,17 @@ final class Handshake {
         Rejected rejected =
                 remoteCluster == null ? checkInitialMembers(greeting, localCluster != null) : null;
         return rejected != null ? rejected : new Accepted(greeting, negotiate(version));
+    }
+
+    private static Rejected rejectOldRelease(NodeId node) {
+        return new Rejected(
+                RejectionReason.INCOMPATIBLE_VERSION,
+                ("node %1$s runs a release before %2$s, from which there is no rolling upgrade to %3$s."
+                                + " Stop every node of that release, and start it with %3$s")
+                        .formatted(
+                                node,
+                                ClusterVersion.PREVIOUS.label(),
+                                ClusterVersion.LATEST.label()));
     }
 
     private Rejected rejectOtherCluster(
@@ -333,7 +344,7 @@ final class Handshake {
                                 : ""));
     }
 
-    private static Greeting readGreeting(Input in) throws MalformedException {
+    private Result readGreeting(Input in, ProtocolVersion version) throws MalformedException {
         try {
             ClusterId bootstrapId = new ClusterId(in.text());
             NodeId node = new NodeId(in.text());
@@ -354,29 +365,38 @@ final class Handshake {
                                 + frameBytes
                                 + " bytes");
             }
-            return new Greeting(
-                    bootstrapId,
-                    node,
-                    loopIndex,
-                    loopCount,
-                    shardIncarnations,
-                    epoch,
-                    peerAddress,
-                    httpAddress,
-                    frameBytes,
-                    in.u64(),
-                    InitialMemberFingerprint.read(in),
-                    in.remaining() == 0 ? 0 : in.u64(),
-                    readCluster(in),
-                    readMovedPeers(in),
-                    DirectoryId.decodeIfPresent(in));
+            long features = in.u64();
+            // The greetings of such releases lack some of the remaining fields.
+            if ((features & Greeting.REQUIRED_FEATURES) != Greeting.REQUIRED_FEATURES) {
+                return bootstrapId.equals(settings.clusterId())
+                        ? rejectOldRelease(node)
+                        : rejectOtherCluster(node, bootstrapId, settings.clusterId());
+            }
+            return validate(
+                    new Greeting(
+                            bootstrapId,
+                            node,
+                            loopIndex,
+                            loopCount,
+                            shardIncarnations,
+                            epoch,
+                            peerAddress,
+                            httpAddress,
+                            frameBytes,
+                            features,
+                            InitialMemberFingerprint.read(in),
+                            in.u64(),
+                            readCluster(in),
+                            readMovedPeers(in),
+                            DirectoryId.decodeIfPresent(in)),
+                    version);
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
     }
 
     private static @Nullable ClusterId readCluster(Input in) throws MalformedException {
-        String clusterId = in.remaining() == 0 ? "" : in.text();
+        String clusterId = in.text();
         return clusterId.isEmpty() ? null : new ClusterId(clusterId);
     }
 

@@ -23,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 record InitialMemberFingerprint(List<Integer> addressHashes) {
 
-    static final InitialMemberFingerprint UNKNOWN = new InitialMemberFingerprint(List.of());
-
     private static final int HASH_MASK = 0xFFFF;
 
     InitialMemberFingerprint {
@@ -48,9 +46,6 @@ record InitialMemberFingerprint(List<Integer> addressHashes) {
     }
 
     static InitialMemberFingerprint read(Input in) throws MalformedException {
-        if (in.remaining() == 0) {
-            return UNKNOWN;
-        }
         int count = in.count(Short.BYTES);
         List<Integer> addressHashes = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {

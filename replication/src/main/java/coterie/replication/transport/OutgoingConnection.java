@@ -259,7 +259,14 @@ final class OutgoingConnection {
                         throw new MalformedException("expected a welcome frame, but got a request");
                 case Handshake.Rejected rejected -> {
                     transport.counters().countRejection(rejected.reason());
-                    disconnectAndRetry("refused: " + rejected.detail());
+                    // A running member of an old release must keep this node from migrating the
+                    // cluster.
+                    disconnectAndRetry(
+                            "refused: " + rejected.detail(),
+                            rejected.reason() == RejectionReason.INCOMPATIBLE_VERSION
+                                    ? new Handshake.RejectedByPeer(
+                                            rejected.reason(), rejected.detail())
+                                    : null);
                 }
                 case Handshake.RejectedByPeer rejected -> {
                     transport.counters().countRejectionByPeer(rejected.reason());

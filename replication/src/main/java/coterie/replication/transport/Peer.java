@@ -107,19 +107,10 @@ final class Peer {
                 peerGreeting.runId(), (_, count) -> count == 1 ? null : count - 1);
     }
 
-    /**
-     * Whether a connection is open to or from a different process with this node name. A run id of
-     * 0 is unknown, and never conflicts.
-     */
+    /** Whether a connection is open to or from a different process with this node name. */
     synchronized boolean isConnectedToOtherRun(long runId) {
-        return runId != 0
-                && (incomingConnectionsByRunId.keySet().stream()
-                                .anyMatch(connectedRunId ->
-                                        connectedRunId != 0 && connectedRunId != runId)
-                        || (outgoingConnections > 0
-                                && greeting != null
-                                && greeting.runId() != 0
-                                && greeting.runId() != runId));
+        return incomingConnectionsByRunId.keySet().stream().anyMatch(other -> other != runId)
+                || (outgoingConnections > 0 && greeting != null && greeting.runId() != runId);
     }
 
     /**
@@ -226,9 +217,9 @@ final class Peer {
                 state != ConnectionState.UNTRIED,
                 greeting == null ? null : greeting.httpAddress(),
                 greeting == null ? List.of() : greeting.incarnations(),
-                greeting == null ? ClusterVersion.V0_1 : greeting.acceptedVersion(),
-                greeting == null ? ClusterVersion.V0_1 : greeting.supportedVersion(),
-                greeting != null && (greeting.features() & Greeting.NEW_MEMBER_BIT) != 0,
+                greeting != null && greeting.supportedVersion() == ClusterVersion.LATEST,
+                greeting != null && greeting.has(Greeting.UPGRADE_HOLD_BIT),
+                greeting != null && greeting.has(Greeting.NEW_MEMBER_BIT),
                 rejection == null ? null : rejection.reason(),
                 rejection == null ? "" : rejection.detail());
     }

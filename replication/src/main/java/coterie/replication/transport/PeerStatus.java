@@ -1,6 +1,5 @@
 package coterie.replication.transport;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.NodeId;
 import java.util.List;
@@ -17,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param httpAddress its announced address for clients, null until its first handshake
  * @param incarnations the incarnations of its storage shards at its last handshake, empty until its
  *     first handshake
- * @param acceptedVersion the newest cluster version that it is known to accept
- * @param supportedVersion like {@code acceptedVersion}, but regardless of {@code upgrade.hold}
+ * @param runsLatestVersion whether it ran this release at its last handshake
+ * @param holdsUpgrade whether it had set {@code upgrade.hold} then
  * @param isNew see {@link PeerSettings#isNew}
- * @param rejection why it rejected this node's last attempt, or null if it accepted or did not
- *     respond
+ * @param rejection why it rejected this node's last attempt, or could not be trusted or understood;
+ *     null if it accepted or did not respond
  * @param rejectionDetail its explanation, for an operator
  */
 public record PeerStatus(
@@ -31,8 +30,8 @@ public record PeerStatus(
         boolean connectionAttempted,
         @Nullable HostPort httpAddress,
         List<Long> incarnations,
-        ClusterVersion acceptedVersion,
-        ClusterVersion supportedVersion,
+        boolean runsLatestVersion,
+        boolean holdsUpgrade,
         boolean isNew,
         @Nullable RejectionReason rejection,
         String rejectionDetail) {}

@@ -28,7 +28,7 @@ final class Peers {
     private volatile @Nullable NonMemberListener nonMemberListener;
     private volatile @Nullable ClusterId clusterId;
     private volatile SimulatedNetwork network = SimulatedNetwork.NONE;
-    private volatile ClusterVersion requiredVersion = ClusterVersion.V0_1;
+    private volatile ClusterVersion requiredVersion = ClusterVersion.PREVIOUS;
     private volatile @Nullable DirectoryId ownDirectory;
     private volatile MemberDirectories directories = MemberDirectories.NONE;
 

@@ -9,7 +9,7 @@ public enum RejectionReason {
     OTHER(0),
     /** The first frame was not a valid handshake. */
     MALFORMED(1),
-    /** The protocol's major version differs. */
+    /** One side's release is too old, or the protocol's major version differs. */
     INCOMPATIBLE_VERSION(2),
     /** The peer belongs to another cluster. */
     OTHER_CLUSTER(3),

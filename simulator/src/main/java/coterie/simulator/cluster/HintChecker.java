@@ -204,7 +204,6 @@ final class HintChecker {
                     MergeDelta _,
                     Purge _,
                     ExpireValues _,
-                    Merge.LostKey _,
                     DropRecord _,
                     RemoveDeliveredHint _,
                     ExpireHint _,

@@ -1,6 +1,5 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.testkit.VersionPlan;
 import coterie.simulator.consensus.LogProtocol;
@@ -107,22 +106,6 @@ public record MembershipChurn(
                 random.nextBoolean(),
                 logProtocol,
                 versions);
-    }
-
-    /** Returns a copy for a workload that needs the features of this version. */
-    MembershipChurn atLeast(ClusterVersion oldest) {
-        return new MembershipChurn(
-                hasMetadataLog,
-                isRingFixed,
-                ringChangeCount,
-                maxMembers,
-                pauseNanos,
-                maxVoters,
-                leaseNanos,
-                maxDriftPpm,
-                changesBucketProperties,
-                logProtocol,
-                versions.atLeast(oldest));
     }
 
     /** Draws a machine's clock drift, with a bias towards zero and the two extremes. */

@@ -11,6 +11,7 @@ import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.migration.StoredMetadata;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
@@ -149,7 +150,7 @@ final class MetadataLogChecker {
     }
 
     private static boolean matchesEncoding(ClusterMetadata state, byte[] encoded) {
-        return encoded.length == 0 || Arrays.equals(MetadataCodec.encode(state), encoded);
+        return encoded.length == 0 || Arrays.equals(StoredMetadata.encode(state), encoded);
     }
 
     private void recordChosen(NodeId node, LogSlot slot, Entry entry) {
@@ -170,8 +171,9 @@ final class MetadataLogChecker {
         if (entry instanceof Entry.Command command && takesEffect(slot, entry.id())) {
             try {
                 ClusterMetadata next =
-                        latestMetadata
-                                .apply(MetadataCodec.decodeCommand(command.bytes().toArray()))
+                        StoredMetadata.apply(
+                                        latestMetadata,
+                                        MetadataCodec.decodeCommand(command.bytes().toArray()))
                                 .state();
                 checkTransition(latestMetadata, next);
                 boolean isNewEpoch =
@@ -267,7 +269,7 @@ final class MetadataLogChecker {
     /** Checks the metadata that a node has started to use. */
     void onPublished(NodeId node, ClusterMetadata state) {
         LogSlot previousSlot = publishedSlots.getOrDefault(node, LogSlot.ZERO);
-        byte[] bytes = MetadataCodec.encode(state);
+        byte[] bytes = StoredMetadata.encode(state);
         LogSlot slot = null;
         for (Map.Entry<LogSlot, ClusterMetadata> slotEntry :
                 metadataBySlot.tailMap(previousSlot).entrySet()) {

@@ -1,6 +1,5 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.testkit.VersionPlan;
@@ -333,11 +332,6 @@ public record Scenario(
                 repairConfig,
                 churn,
                 fault);
-    }
-
-    /** Returns a copy for a workload that needs the features of this version. */
-    Scenario atLeast(ClusterVersion oldest) {
-        return with(churn.atLeast(oldest));
     }
 
     Scenario with(MembershipChurn newChurn) {

@@ -10,10 +10,10 @@ import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.LeaseMetadata;
 import coterie.replication.membership.metadata.MemberAddress;
+import coterie.replication.migration.StoredMetadata;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.ClockDrift;
 import coterie.replication.testkit.Network;
-import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -102,16 +102,10 @@ final class SimulatedCluster {
             addMachine(nodes.get(i), scenario.shards().get(i), random.split());
         }
         ClusterMetadata initial =
-                ClusterMetadata.initial(scenario.ring(), addresses(nodes))
+                StoredMetadata.atBootstrap(
+                                ClusterMetadata.initial(scenario.ring(), addresses(nodes)))
                         .upgradedTo(scenario.churn().versions().initial());
-        if (initial.version() == ClusterVersion.V0_2) {
-            // The stored metadata has this version only once it uses one of its features.
-            initial =
-                    initial.apply(
-                                    new Command.Identify(
-                                            ClusterId.of(nodes, partitioner().partitions())))
-                            .state();
-        } else if (initial.supports(ClusterVersion.V0_3)) {
+        if (!initial.needsMigration()) {
             long lease = scenario.churn().leaseNanos();
             initial = initial.with(new LeaseMetadata(lease, lease));
         }

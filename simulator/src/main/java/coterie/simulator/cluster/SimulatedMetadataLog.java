@@ -5,11 +5,9 @@ import coterie.replication.membership.DiskRegistration;
 import coterie.replication.membership.MetadataLog;
 import coterie.replication.membership.MetadataLogListener;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;
 import coterie.ring.NodeId;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -55,8 +53,7 @@ final class SimulatedMetadataLog implements MetadataLogListener {
                         process.self(),
                         metadataLog,
                         environment,
-                        cluster.scenario().seed() % 4 == 0 ? 5 : 3,
-                        () -> true);
+                        cluster.scenario().seed() % 4 == 0 ? 5 : 3);
     }
 
     MetadataLog metadataLog() {
@@ -103,8 +100,13 @@ final class SimulatedMetadataLog implements MetadataLogListener {
     }
 
     @Override
-    public boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
-        return state.supports(version) || !cluster.isUpgradeHeld();
+    public boolean mayUpgrade() {
+        return !cluster.isUpgradeHeld();
+    }
+
+    @Override
+    public boolean mayMigrate() {
+        return mayUpgrade();
     }
 
     @Override

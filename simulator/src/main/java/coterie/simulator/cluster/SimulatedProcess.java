@@ -389,9 +389,9 @@ final class SimulatedProcess {
         runIfAlive(() -> peerListener.onRejectedAsFormerMember(peer, self() + " was a member"));
     }
 
-    /** False once the node has learned that it is no longer a member. */
+    /** False before a migration, and once the node has learned that it is no longer a member. */
     boolean isServing() {
-        return removal.isServing();
+        return removal.isServing() && !node.awaitsMigration();
     }
 
     /** The task is run once this process has died. */

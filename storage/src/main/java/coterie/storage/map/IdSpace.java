@@ -14,13 +14,10 @@ public record IdSpace(int maxEntries, long maxBytes) {
      */
     private static final int BYTES_PER_BLOCK = 28;
 
-    public static IdSpace of(int maxMapBytes, boolean allowsBlocks) {
+    public static IdSpace of(int maxMapBytes) {
         int maxBytes = MapUpdate.maxIdBytes(maxMapBytes);
         return new IdSpace(
-                allowsBlocks
-                        ? Math.max(2 * MapUpdate.MAX_ENTRIES, maxBytes / BYTES_PER_BLOCK)
-                        : MapUpdate.MAX_ENTRIES,
-                maxBytes);
+                Math.max(2 * MapUpdate.MAX_ENTRIES, maxBytes / BYTES_PER_BLOCK), maxBytes);
     }
 
     /** Expired entries do not count, because an update drops them if it needs their space. */

@@ -11,10 +11,11 @@ import coterie.storage.binary.Output;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Encodes and decodes a bucket's properties for {@link MetadataCodec}. */
 @SuppressWarnings("EnumOrdinal") // the encoded enums are append-only
-final class BucketCodec {
+public final class BucketCodec {
 
     /**
      * A symbolic replica count, such as "quorum", is encoded as {@link #FIRST_SYMBOLIC_COUNT} plus
@@ -25,50 +26,63 @@ final class BucketCodec {
 
     private static final int FIRST_SYMBOLIC_COUNT = 128;
 
-    /** A bit in the byte of a bucket's conflict mode. It requires {@link ClusterVersion#V0_5}. */
+    /** A bit in the byte of a bucket's conflict mode. */
     private static final int OVERWRITE_FLAG = 128;
 
     private BucketCodec() {}
 
-    static void putWithState(Output out, BucketProperties bucket, int format) {
+    /** Reads the properties that follow a bucket's name. */
+    @FunctionalInterface
+    public interface Reader {
+        BucketProperties read(Input in) throws MalformedException;
+    }
+
+    public static void putAll(Output out, BucketTable buckets, Consumer<BucketProperties> writer) {
+        out.varint(buckets.size());
+        buckets.forEach((name, bucket) -> {
+            out.text(name);
+            writer.accept(bucket);
+        });
+    }
+
+    public static BucketTable readAll(Input in, Reader reader) throws MalformedException {
+        SortedMap<String, BucketProperties> buckets = new TreeMap<>();
+        for (int remaining = in.count(2); remaining > 0; remaining--) {
+            buckets.put(MetadataCodec.readBucketName(in), reader.read(in));
+        }
+        return BucketTable.of(buckets);
+    }
+
+    public static void putWithState(Output out, BucketProperties bucket) {
         QuorumChange change = bucket.quorumChange();
         put(out, bucket);
-        if (format >= MetadataCodec.STATE_FORMAT_WITH_STRONG_KEYS) {
-            out.u16(change.earlierW().keySet().stream().mapToInt(n -> 1 << n).sum());
-        }
-        if (format >= MetadataCodec.STATE_FORMAT_WITH_LEASE) {
-            putTtlAndFeed(out, bucket);
-        }
-        if (format >= MetadataCodec.STATE_FORMAT_WITH_OLDEST_CURSOR && bucket.feedId() != 0) {
+        putEarlierN(out, bucket);
+        putTtlAndFeed(out, bucket);
+        if (bucket.feedId() != 0) {
             out.varint(bucket.oldestCursorMillis());
         }
-        if (format >= MetadataCodec.STATE_FORMAT_WITH_EMPTINESS_CHECK && change.isInProgress()) {
+        if (change.isInProgress()) {
             out.u64(change.checkId());
-        }
-        if (format >= MetadataCodec.STATE_FORMAT_WITH_EARLIER_W && change.isInProgress()) {
             change.earlierW().values().forEach(w -> put(out, w));
             out.u8(change.removesBucket() ? 1 : 0);
         }
     }
 
-    static BucketProperties readWithState(Input in, int format) throws MalformedException {
+    public static void putEarlierN(Output out, BucketProperties bucket) {
+        out.u16(bucket.quorumChange().earlierW().keySet().stream().mapToInt(n -> 1 << n).sum());
+    }
+
+    public static BucketProperties readWithState(Input in) throws MalformedException {
         BucketProperties bucket = readProperties(in);
-        ReplicationFactors earlierN =
-                new ReplicationFactors(
-                        format < MetadataCodec.STATE_FORMAT_WITH_STRONG_KEYS ? 0 : in.u16());
-        if (format >= MetadataCodec.STATE_FORMAT_WITH_LEASE) {
-            bucket = readTtlAndFeed(in, bucket);
-        }
-        if (format >= MetadataCodec.STATE_FORMAT_WITH_OLDEST_CURSOR && bucket.feedId() != 0) {
+        ReplicationFactors earlierN = new ReplicationFactors(in.u16());
+        bucket = readTtlAndFeed(in, bucket);
+        if (bucket.feedId() != 0) {
             bucket = bucket.withOldestCursor(in.varint());
         }
         if (earlierN.isEmpty()) {
             return bucket;
         }
-        long checkId = format < MetadataCodec.STATE_FORMAT_WITH_EMPTINESS_CHECK ? 0 : in.u64();
-        if (format < MetadataCodec.STATE_FORMAT_WITH_EARLIER_W) {
-            return bucket.withQuorumChange(QuorumChange.ofEarlierN(earlierN, bucket, checkId));
-        }
+        long checkId = in.u64();
         SortedMap<Integer, ReplicaCount> earlierW = new TreeMap<>();
         for (int n : earlierN.values()) {
             earlierW.put(n, readReplicaCount(in));
@@ -76,8 +90,7 @@ final class BucketCodec {
         return bucket.withQuorumChange(new QuorumChange(earlierW, checkId, in.u8() != 0));
     }
 
-    /** Writes the properties that were added after release 0.2.0. */
-    static void putTtlAndFeed(Output out, BucketProperties properties) {
+    public static void putTtlAndFeed(Output out, BucketProperties properties) {
         out.varint(properties.ttlMillis());
         out.varint(properties.changesMillis());
         if (properties.changesMillis() != 0) {
@@ -85,7 +98,7 @@ final class BucketCodec {
         }
     }
 
-    static BucketProperties readTtlAndFeed(Input in, BucketProperties properties)
+    public static BucketProperties readTtlAndFeed(Input in, BucketProperties properties)
             throws MalformedException {
         long ttlMillis = in.varint();
         long changesMillis = in.varint();
@@ -94,7 +107,7 @@ final class BucketCodec {
                 .withFeed(changesMillis, changesMillis == 0 ? 0 : in.u64());
     }
 
-    static void put(Output out, BucketProperties properties) {
+    public static void put(Output out, BucketProperties properties) {
         out.u8(properties.n());
         put(out, properties.r());
         put(out, properties.w());
@@ -102,7 +115,7 @@ final class BucketCodec {
         out.u8(properties.conflict().ordinal() | (properties.overwrite() ? OVERWRITE_FLAG : 0));
     }
 
-    static BucketProperties readProperties(Input in) throws MalformedException {
+    public static BucketProperties readProperties(Input in) throws MalformedException {
         int n = in.u8();
         ReplicaCount r = readReplicaCount(in);
         ReplicaCount w = readReplicaCount(in);

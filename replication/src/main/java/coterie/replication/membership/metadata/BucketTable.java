@@ -43,7 +43,7 @@ public final class BucketTable extends AbstractMap<String, BucketProperties> {
     }
 
     /** Returns a copy in which the bucket has these properties, or none. */
-    BucketTable with(String name, @Nullable BucketProperties properties) {
+    public BucketTable with(String name, @Nullable BucketProperties properties) {
         SortedMap<String, BucketProperties> nextAll = new TreeMap<>(all);
         SortedMap<String, BucketProperties> nextChanging = new TreeMap<>(changing);
         nextAll.remove(name);

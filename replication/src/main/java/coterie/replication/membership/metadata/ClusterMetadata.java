@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *     share only the member list that they were given
  * @param strong the metadata of strong keys
  * @param credentials by name; while there are none, access is unrestricted
- * @param lease the length of ring leases, which is binding from {@link ClusterVersion#V0_3}
+ * @param lease the length of ring leases
  * @param version the release whose features the cluster may use
  * @param isDrainingHints whether the upgrade to {@link ClusterVersion#V0_10} has begun, but writes
  *     that fallbacks have acknowledged may still be only in hints
@@ -66,12 +66,6 @@ public record ClusterMetadata(
     public ClusterMetadata {
         credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
-
-        // No command sets version 0.2 explicitly.
-        // It is implied by the first use of one of its features.
-        if (id != null || strong.hasReplicaCount() || !credentials.isEmpty()) {
-            version = version.max(ClusterVersion.V0_2);
-        }
     }
 
     /** Creates metadata without a cluster id or strong keys. */
@@ -89,7 +83,7 @@ public record ClusterMetadata(
                 LeaseMetadata.DEFAULT,
                 MemberDirectories.NONE,
                 RangeLosses.NONE,
-                ClusterVersion.V0_1,
+                ClusterVersion.PREVIOUS,
                 false);
     }
 
@@ -197,6 +191,11 @@ public record ClusterMetadata(
         return version.isAtLeast(required);
     }
 
+    /** Whether the version is so old that nodes must raise it before they serve. */
+    public boolean needsMigration() {
+        return !supports(ClusterVersion.PREVIOUS);
+    }
+
     /** Returns a copy with at least this version. */
     public ClusterMetadata upgradedTo(ClusterVersion minimum) {
         return changed(copy -> copy.version = version.max(minimum));
@@ -207,9 +206,6 @@ public record ClusterMetadata(
      * Each change of n or w since then is in progress again.
      */
     public ClusterMetadata coveringDataOf(ClusterMetadata older) {
-        if (!supports(ClusterVersion.V0_7)) {
-            return this; // no change of a bucket with keys has ended by itself
-        }
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
         Set<String> names = new TreeSet<>(buckets.keySet());
         names.addAll(older.buckets.keySet());
@@ -227,6 +223,7 @@ public record ClusterMetadata(
         return withBuckets(changed);
     }
 
+    /** Only for metadata that needs no migration. */
     public CommandResult apply(Command command) {
         return switch (command) {
             case Command.Begin begin -> beginRingChange(begin);
@@ -237,8 +234,7 @@ public record ClusterMetadata(
             case Command.HintsDrained drained -> makeBucketsStrict(drained);
             case Command.Advance advance -> advanceRingChange(advance);
             case Command.Cancel _ -> applyRingChangeResult(membership.cancel(), addresses);
-            case Command.OnMissedChanges missed ->
-                    supports(ClusterVersion.V0_9) ? applyToMissedChanges(missed) : unchanged();
+            case Command.OnMissedChanges missed -> applyToMissedChanges(missed);
             case Command.SetBucket set -> set(set);
             case Command.RemoveBucket remove -> removeBucket(remove);
             case Command.PatchBucket patch -> patchBucket(patch);
@@ -259,11 +255,9 @@ public record ClusterMetadata(
             case Command.SetStrongCopies set ->
                     with(membership, strong.withReplicaCount(set.copies()));
             case Command.AcceptLoss accept -> acceptLoss(accept.at());
-            case Command.OnRanges onRanges ->
-                    supports(ClusterVersion.V0_8) ? applyToRanges(onRanges) : unchanged();
+            case Command.OnRanges onRanges -> applyToRanges(onRanges);
             case Command.RaiseFencingFloor raise ->
-                    upgradedTo(ClusterVersion.V0_5)
-                            .with(membership, strong.withFencingFloorAtLeast(raise.floor()));
+                    with(membership, strong.withFencingFloorAtLeast(raise.floor()));
             case Command.AddCredential add -> addCredential(add.credential());
             case Command.RevokeCredential revoke -> revokeCredential(revoke.name());
         };
@@ -300,11 +294,7 @@ public record ClusterMetadata(
 
     private CommandResult beginRingChange(
             RingChange change, SortedMap<NodeId, MemberAddress> newAddresses) {
-        CommandResult result =
-                applyRingChangeResult(membership.propose(change, largestN()), newAddresses);
-        return change instanceof RingChange.Several && result.rejection() == null
-                ? new CommandResult(result.state().upgradedTo(ClusterVersion.V0_3), null)
-                : result;
+        return applyRingChangeResult(membership.propose(change, largestN()), newAddresses);
     }
 
     private CommandResult upgrade(Command.Upgrade upgrade) {
@@ -329,7 +319,7 @@ public record ClusterMetadata(
 
     /** Returns a copy with this lease. */
     public ClusterMetadata with(LeaseMetadata newLease) {
-        return changed(copy -> copy.lease = newLease).upgradedTo(ClusterVersion.V0_3);
+        return changed(copy -> copy.lease = newLease);
     }
 
     /**
@@ -433,7 +423,7 @@ public record ClusterMetadata(
 
     /**
      * Whether an operator who has seen this epoch may still accept losses. The epochs that lost
-     * ranges begin do not count, because scripts for older releases do not expect them.
+     * ranges begin do not count. Stored logs replay with this rule, so it cannot change.
      */
     public boolean allowsAcceptanceAt(Epoch seen) {
         long current = membership.epoch().value();
@@ -464,33 +454,12 @@ public record ClusterMetadata(
                             .formatted(membership.missedChanges().maxN(), behind));
         }
         BucketProperties before = bucket(command.bucket());
-        BucketProperties requested = command.properties();
-        BucketProperties after =
-                continueFeedIfPossible(before, command)
-                        .withQuorumChange(
-                                command.forgets()
-                                        ? QuorumChange.NONE
-                                        : quorumChange(before, requested));
-        ClusterVersion next = requested.hasTtlOrFeed() ? version.max(ClusterVersion.V0_3) : version;
-        if (requested.overwrite()) {
-            next = next.max(ClusterVersion.V0_5);
-        }
-        return new CommandResult(withBucket(command.bucket(), after).upgradedTo(next), null);
-    }
-
-    /** Below version 0.7, the result must be the one that older releases compute. */
-    private QuorumChange quorumChange(BucketProperties before, BucketProperties after) {
-        if (supports(ClusterVersion.V0_7)) {
-            return QuorumChange.between(before, after);
-        }
-        // Until the strong keys' replica count is set, a member may run a release that does not
-        // store earlier values of N.
-        return strong.hasReplicaCount()
-                ? QuorumChange.ofEarlierN(
-                        before.earlierN().with(before.n()),
-                        after,
-                        after.n() == before.n() ? before.quorumChange().checkId() : 0)
-                : QuorumChange.NONE;
+        QuorumChange change =
+                command.forgets()
+                        ? QuorumChange.NONE
+                        : QuorumChange.between(before, command.properties());
+        BucketProperties after = continueFeedIfPossible(before, command).withQuorumChange(change);
+        return new CommandResult(withBucket(command.bucket(), after), null);
     }
 
     private CommandResult patchBucket(Command.PatchBucket patch) {
@@ -506,10 +475,10 @@ public record ClusterMetadata(
                         patch.bucket(), patched, values.forgets(), values.atMillis()));
     }
 
-    /** From version 0.7, concurrent proofs share the first id instead of cancelling each other. */
+    /** Concurrent proofs share the first id instead of cancelling each other. */
     private CommandResult beginCheck(Command.BeginEmptinessCheck check) {
         QuorumChange change = bucket(check.bucket()).quorumChange();
-        return change.checkId() != 0 && supports(ClusterVersion.V0_7)
+        return change.checkId() != 0
                 ? unchanged()
                 : withQuorumChange(check.bucket(), change.withCheck(check.id()));
     }
@@ -547,15 +516,11 @@ public record ClusterMetadata(
         if (retentionMillis == before.changesMillis()) {
             return continued.withOldestCursor(before.oldestCursorMillis());
         }
-        return command.atMillis() != 0 && supports(ClusterVersion.V0_4)
+        return command.atMillis() != 0
                 ? continued.withOldestCursor(before.oldestCursorAt(command.atMillis()))
                 : command.properties();
     }
 
-    /**
-     * Also raises the cluster version, so that older releases, which would ignore this command,
-     * cannot join.
-     */
     private CommandResult removeBucket(Command.RemoveBucket remove) {
         if (!buckets.containsKey(remove.bucket())) {
             return unchanged();
@@ -564,16 +529,11 @@ public record ClusterMetadata(
                 set(new Command.SetBucket(remove.bucket(), defaults(), remove.forgets()))
                         .state()
                         .bucket(remove.bucket());
-        BucketProperties remaining;
-        if (reset.equals(defaults())) {
-            remaining = null;
-        } else if (supports(ClusterVersion.V0_7)) {
-            remaining = reset.withQuorumChange(reset.quorumChange().removingBucket());
-        } else {
-            remaining = reset;
-        }
-        return new CommandResult(
-                withBucket(remove.bucket(), remaining).upgradedTo(ClusterVersion.V0_3), null);
+        BucketProperties remaining =
+                reset.equals(defaults())
+                        ? null
+                        : reset.withQuorumChange(reset.quorumChange().removingBucket());
+        return new CommandResult(withBucket(remove.bucket(), remaining), null);
     }
 
     private CommandResult changeAddress(Command.Relocate relocate) {
@@ -618,9 +578,7 @@ public record ClusterMetadata(
      * before it registers its directory.
      */
     public boolean hasProvisionalFencingFloor() {
-        return strong.fencingFloor() > 0
-                && supports(ClusterVersion.V0_7)
-                && directories.byMember().isEmpty();
+        return strong.fencingFloor() > 0 && directories.byMember().isEmpty();
     }
 
     private CommandResult acceptLoss(Epoch expectedEpoch) {
@@ -632,17 +590,15 @@ public record ClusterMetadata(
         }
         Epoch next = membership.epoch().next();
         StrongKeyMetadata accepted = strong.withLossAcceptedAt(next);
-        return supports(ClusterVersion.V0_5)
-                ? withNewFeeds(next)
-                        .with(
-                                membership.skipToEpoch(next),
-                                accepted.withFencingFloorAtLeast(
-                                        strong.fencingFloor() + TOKENS_SKIPPED_BY_LOSS))
-                : with(membership.skipToEpoch(next), accepted);
+        return withNewFeeds(next)
+                .with(
+                        membership.skipToEpoch(next),
+                        accepted.withFencingFloorAtLeast(
+                                strong.fencingFloor() + TOKENS_SKIPPED_BY_LOSS));
     }
 
     private CommandResult set(Command.SetDirectory command) {
-        if (!supports(ClusterVersion.V0_7) || !membership.states().containsKey(command.member())) {
+        if (!membership.states().containsKey(command.member())) {
             return unchanged();
         }
         return new CommandResult(

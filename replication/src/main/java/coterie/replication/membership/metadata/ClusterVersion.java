@@ -43,6 +43,12 @@ public enum ClusterVersion {
     /** The version of this build. */
     public static final ClusterVersion LATEST = V0_10;
 
+    /**
+     * The version of the last release, and the oldest at which a node serves. Only {@code
+     * migration} packages may name an older one.
+     */
+    public static final ClusterVersion PREVIOUS = V0_9;
+
     private final int metadataFormat;
     private final int directoryFormat;
 
@@ -52,7 +58,7 @@ public enum ClusterVersion {
     }
 
     /** The oldest version that reads a format of the cluster metadata. */
-    static ClusterVersion ofMetadataFormat(int format) {
+    public static ClusterVersion ofMetadataFormat(int format) {
         for (ClusterVersion version : values()) {
             if (format <= version.metadataFormat) {
                 return version;

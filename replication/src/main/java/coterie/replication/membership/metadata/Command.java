@@ -90,8 +90,7 @@ public sealed interface Command {
     }
 
     /**
-     * Raises the cluster's version, after which no node can be rolled back. Releases before 0.4.0
-     * ignore this command.
+     * Raises the cluster's version, after which no node can be rolled back.
      *
      * @param at the epoch whose members all support the version; in any other the command does
      *     nothing
@@ -116,7 +115,7 @@ public sealed interface Command {
     /** Cancels the ring change in progress. */
     record Cancel() implements Command {}
 
-    /** A command about {@link MissedChanges}. It requires {@link ClusterVersion#V0_9}. */
+    /** A command about {@link MissedChanges}. */
     sealed interface OnMissedChanges extends Command {}
 
     /**
@@ -171,7 +170,7 @@ public sealed interface Command {
 
     /**
      * Sets the named properties. The others keep the values that they have when the command is
-     * applied, so concurrent patches all take effect. It requires {@link ClusterVersion#V0_5}.
+     * applied, so concurrent patches all take effect.
      */
     record PatchBucket(Set<BucketProperties.Name> names, SetBucket values) implements OnBucket {
         @Override
@@ -182,7 +181,7 @@ public sealed interface Command {
 
     /**
      * Begins a proof that a bucket's change of n or w may end: either the bucket is empty, or its
-     * replicas have been compared. It requires {@link ClusterVersion#V0_5}.
+     * replicas have been compared.
      *
      * @param id random, and not 0
      */
@@ -227,7 +226,7 @@ public sealed interface Command {
     record SetDisk(NodeId member, long disk) implements Command {}
 
     /**
-     * Makes a data directory the member. It requires {@link ClusterVersion#V0_7}.
+     * Makes a data directory the member.
      *
      * @param replaces the registered directory, or 0. If another one is registered, the command
      *     does nothing, so that a delayed proposal cannot displace its successor
@@ -237,7 +236,7 @@ public sealed interface Command {
 
     /**
      * Begins a new epoch and changes nothing else, which voids the promises that a member has lost
-     * in some partitions. It requires {@link ClusterVersion#V0_6}.
+     * in some partitions.
      */
     record BeginEpoch() implements Command {}
 
@@ -255,7 +254,7 @@ public sealed interface Command {
      */
     record AcceptLoss(Epoch at) implements Command {}
 
-    /** A command about {@link RangeLosses}. It requires {@link ClusterVersion#V0_8}. */
+    /** A command about {@link RangeLosses}. */
     sealed interface OnRanges extends Command {}
 
     /**
@@ -295,10 +294,7 @@ public sealed interface Command {
      */
     record AcceptLostRanges(Epoch at, @Nullable String bucket) implements OnRanges {}
 
-    /**
-     * Makes all locks issue fencing tokens above the floor. It requires {@link
-     * ClusterVersion#V0_5}.
-     */
+    /** Makes all locks issue fencing tokens above the floor. */
     record RaiseFencingFloor(long floor) implements Command {}
 
     /** Adds a credential. The first one turns on access control. */

@@ -24,7 +24,7 @@ public record DirectoryId(long value, boolean mayTakeOver) {
         out.u64(value);
     }
 
-    /** Reads the optional last field of a message. Releases before 0.7.0 omit it. */
+    /** Reads the last field of a message, which a node with an empty directory omits. */
     public static @Nullable DirectoryId decodeIfPresent(Input in) throws MalformedException {
         int kind = in.remaining() == 0 ? ABSENT : in.u8();
         return kind == ABSENT ? null : new DirectoryId(in.u64(), kind == MAY_TAKE_OVER);

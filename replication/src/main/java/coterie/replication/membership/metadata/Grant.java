@@ -21,7 +21,7 @@ public record Grant(Role role, String buckets) {
         READ,
         WRITE,
         ADMIN,
-        /** Only takes backups, which an admin may too. It requires {@link ClusterVersion#V0_5}. */
+        /** Only takes backups, which an admin may too. */
         BACKUP;
 
         @Override

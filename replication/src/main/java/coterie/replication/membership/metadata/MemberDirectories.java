@@ -95,7 +95,7 @@ public record MemberDirectories(SortedMap<NodeId, Registration> byMember) {
         return new MemberDirectories(remaining);
     }
 
-    void encode(Output out) {
+    public void encode(Output out) {
         out.varint(byMember.size());
         byMember.forEach((member, registration) -> {
             out.text(member.value());
@@ -106,7 +106,7 @@ public record MemberDirectories(SortedMap<NodeId, Registration> byMember) {
         });
     }
 
-    static MemberDirectories decode(Input in) throws MalformedException {
+    public static MemberDirectories decode(Input in) throws MalformedException {
         SortedMap<NodeId, Registration> byMember = new TreeMap<>();
         for (int members = in.count(2 * Long.BYTES); members > 0; members--) {
             NodeId member = new NodeId(in.text());

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes and decodes a {@link Membership} and its parts. */
 @SuppressWarnings("EnumOrdinal") // the encoded enums are append-only
-final class MembershipCodec {
+public final class MembershipCodec {
 
     private static final int JOIN = 1;
     private static final int LEAVE = 2;
@@ -33,7 +33,7 @@ final class MembershipCodec {
 
     private MembershipCodec() {}
 
-    static void put(Output out, Membership membership) {
+    public static void put(Output out, Membership membership) {
         put(out, membership.epoch());
         put(out, membership.ring());
         PendingRingChange pendingChange = membership.pendingChange();
@@ -56,7 +56,7 @@ final class MembershipCodec {
     }
 
     /** The missed changes are at the end of the cluster metadata. */
-    static Membership readMembership(Input in) throws MalformedException {
+    public static Membership readMembership(Input in) throws MalformedException {
         return new Membership(
                 readEpoch(in),
                 readRing(in),

@@ -23,50 +23,8 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("EnumOrdinal") // the encoded enums are append-only
 public final class MetadataCodec {
 
-    /**
-     * The first format of the metadata, without a cluster id. Each later format extends the
-     * previous one.
-     */
+    /** The first format of the metadata. Every release names it when it joins a cluster. */
     public static final int STATE_FORMAT = 1;
-
-    /** Adds the cluster id after the buckets. */
-    private static final int STATE_FORMAT_WITH_ID = 2;
-
-    /**
-     * Adds the earlier values of n to each bucket, and the strong key metadata after the cluster
-     * id. An absent id is encoded as an empty string.
-     */
-    static final int STATE_FORMAT_WITH_STRONG_KEYS = 3;
-
-    /** Adds the credentials. */
-    private static final int STATE_FORMAT_WITH_CREDENTIALS = 4;
-
-    /** Adds the lease, more bucket properties, and ring changes of several members. */
-    static final int STATE_FORMAT_WITH_LEASE = 5;
-
-    /** Adds the time of the oldest valid cursor to each bucket that has a change feed. */
-    static final int STATE_FORMAT_WITH_OLDEST_CURSOR = 6;
-
-    /** Adds the id of the emptiness check to each bucket that has an earlier n. */
-    static final int STATE_FORMAT_WITH_EMPTINESS_CHECK = 7;
-
-    /** The same format adds the fencing floor after the strong key metadata. */
-    private static final int STATE_FORMAT_WITH_FENCING_FLOOR = 7;
-
-    /** Adds the earlier values of w to each bucket. */
-    static final int STATE_FORMAT_WITH_EARLIER_W = 9;
-
-    /** The same format adds the members' data directories at the end. */
-    private static final int STATE_FORMAT_WITH_DIRECTORIES = 9;
-
-    /** Adds the damaged and lost ranges at the end. */
-    private static final int STATE_FORMAT_WITH_LOSSES = 10;
-
-    /** Adds the missed ring changes at the end. */
-    private static final int STATE_FORMAT_WITH_MISSED_CHANGES = 11;
-
-    /** Adds at the end whether hints are being drained. */
-    private static final int STATE_FORMAT_WITH_HINT_DRAIN = 12;
 
     public static final int COMMAND_FORMAT = 1;
 
@@ -102,115 +60,57 @@ public final class MetadataCodec {
 
     private MetadataCodec() {}
 
-    /**
-     * Returns the oldest format that can represent the state, so that members on older releases can
-     * read it.
-     */
-    public static int formatOf(ClusterMetadata state) {
-        if (state.supports(ClusterVersion.V0_3)) {
-            return state.version().metadataFormat();
-        }
-        if (!state.credentials().isEmpty()) {
-            return STATE_FORMAT_WITH_CREDENTIALS;
-        }
-        if (state.strong().hasReplicaCount()) {
-            return STATE_FORMAT_WITH_STRONG_KEYS;
-        }
-        return state.id() == null ? STATE_FORMAT : STATE_FORMAT_WITH_ID;
-    }
-
+    /** Only for metadata that needs no migration. The format stores the cluster version. */
     public static byte[] encode(ClusterMetadata state) {
         Output out = new Output();
-        int format = formatOf(state);
-        out.u8(format);
+        out.u8(state.version().metadataFormat());
         MembershipCodec.put(out, state.membership());
-        out.varint(state.addresses().size());
-        state.addresses()
-                .forEach((member, address) -> {
-                    out.text(member.value());
-                    put(out, address);
-                });
-        out.varint(state.buckets().size());
-        state.buckets()
-                .forEach((bucket, properties) -> {
-                    out.text(bucket);
-                    BucketCodec.putWithState(out, properties, format);
-                });
-        if (format >= STATE_FORMAT_WITH_ID) {
-            ClusterId id = state.id();
-            out.text(id == null ? "" : id.value());
-        }
-        if (format >= STATE_FORMAT_WITH_STRONG_KEYS) {
-            StrongKeyMetadataCodec.put(out, state.strong());
-        }
-        if (format >= STATE_FORMAT_WITH_FENCING_FLOOR) {
-            out.varint(state.strong().fencingFloor());
-        }
-        if (format >= STATE_FORMAT_WITH_CREDENTIALS) {
-            out.varint(state.credentials().size());
-            state.credentials().values().forEach(credential -> credential.encode(out));
-        }
-        if (format >= STATE_FORMAT_WITH_LEASE) {
-            out.u64(state.lease().durationNanos());
-            out.u64(state.lease().leaderWaitNanos());
-        }
-        if (format >= STATE_FORMAT_WITH_DIRECTORIES) {
-            state.directories().encode(out);
-        }
-        if (format >= STATE_FORMAT_WITH_LOSSES) {
-            RangeLossesCodec.put(out, state.losses());
-        }
-        if (format >= STATE_FORMAT_WITH_MISSED_CHANGES) {
-            MissedChangesCodec.put(out, state.membership().missedChanges());
-        }
-        if (format >= STATE_FORMAT_WITH_HINT_DRAIN) {
+        putAddresses(out, state.addresses());
+        BucketCodec.putAll(out, state.buckets(), bucket -> BucketCodec.putWithState(out, bucket));
+        putClusterId(out, state.id());
+        StrongKeyMetadataCodec.put(out, state.strong());
+        out.varint(state.strong().fencingFloor());
+        putCredentials(out, state.credentials());
+        out.u64(state.lease().durationNanos());
+        out.u64(state.lease().leaderWaitNanos());
+        state.directories().encode(out);
+        RangeLossesCodec.put(out, state.losses());
+        MissedChangesCodec.put(out, state.membership().missedChanges());
+        if (state.supports(ClusterVersion.V0_10)) {
             out.u8(state.isDrainingHints() ? 1 : 0);
         }
         return out.toBytes();
     }
 
     /**
-     * Decodes the cluster metadata.
+     * Decodes metadata that needs no migration.
      *
-     * @throws MalformedException if the bytes are invalid or in a newer format
+     * @throws MalformedException if the bytes are invalid or in another format
      */
     public static ClusterMetadata decodeState(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
         int format = in.u8();
         int newest = ClusterVersion.LATEST.metadataFormat();
-        if (format < STATE_FORMAT || format > newest) {
+        if (format < ClusterVersion.PREVIOUS.metadataFormat() || format > newest) {
             throw unknownFormat("state", format, newest);
         }
         try {
             ClusterMetadata state =
                     new ClusterMetadata(
-                            MembershipCodec.readMembership(in),
-                            readAddresses(in),
-                            readBuckets(in, format),
-                            format < STATE_FORMAT_WITH_ID ? null : readClusterId(in),
-                            format < STATE_FORMAT_WITH_STRONG_KEYS
-                                    ? StrongKeyMetadata.NONE
-                                    : StrongKeyMetadataCodec.read(in)
-                                            .withFencingFloorAtLeast(
-                                                    format < STATE_FORMAT_WITH_FENCING_FLOOR
-                                                            ? 0
-                                                            : in.varint()),
-                            readCredentials(in, format),
-                            format < STATE_FORMAT_WITH_LEASE
-                                    ? LeaseMetadata.DEFAULT
-                                    : new LeaseMetadata(in.u64(), in.u64()),
-                            format < STATE_FORMAT_WITH_DIRECTORIES
-                                    ? MemberDirectories.NONE
-                                    : MemberDirectories.decode(in),
-                            format < STATE_FORMAT_WITH_LOSSES
-                                    ? RangeLosses.NONE
-                                    : RangeLossesCodec.read(in),
-                            ClusterVersion.ofMetadataFormat(format),
-                            false);
-            if (format >= STATE_FORMAT_WITH_MISSED_CHANGES) {
-                state = state.with(MissedChangesCodec.read(in));
-            }
-            if (format >= STATE_FORMAT_WITH_HINT_DRAIN && in.u8() != 0) {
+                                    MembershipCodec.readMembership(in),
+                                    readAddresses(in),
+                                    BucketCodec.readAll(in, BucketCodec::readWithState),
+                                    readClusterId(in),
+                                    StrongKeyMetadataCodec.read(in)
+                                            .withFencingFloorAtLeast(in.varint()),
+                                    readCredentials(in),
+                                    new LeaseMetadata(in.u64(), in.u64()),
+                                    MemberDirectories.decode(in),
+                                    RangeLossesCodec.read(in),
+                                    ClusterVersion.ofMetadataFormat(format),
+                                    false)
+                            .with(MissedChangesCodec.read(in));
+            if (state.supports(ClusterVersion.V0_10) && in.u8() != 0) {
                 state = state.drainingHints();
             }
             checkEnd(in);
@@ -220,7 +120,15 @@ public final class MetadataCodec {
         }
     }
 
-    private static SortedMap<NodeId, MemberAddress> readAddresses(Input in)
+    public static void putAddresses(Output out, SortedMap<NodeId, MemberAddress> addresses) {
+        out.varint(addresses.size());
+        addresses.forEach((member, address) -> {
+            out.text(member.value());
+            put(out, address);
+        });
+    }
+
+    public static SortedMap<NodeId, MemberAddress> readAddresses(Input in)
             throws MalformedException {
         Map<NodeId, MemberAddress> addresses = new TreeMap<>();
         for (int remaining = in.count(2); remaining > 0; remaining--) {
@@ -229,27 +137,26 @@ public final class MetadataCodec {
         return new TreeMap<>(addresses);
     }
 
-    private static BucketTable readBuckets(Input in, int format) throws MalformedException {
-        SortedMap<String, BucketProperties> buckets = new TreeMap<>();
-        for (int remaining = in.count(2); remaining > 0; remaining--) {
-            buckets.put(readBucketName(in), BucketCodec.readWithState(in, format));
-        }
-        return BucketTable.of(buckets);
+    public static void putCredentials(Output out, SortedMap<String, Credential> credentials) {
+        out.varint(credentials.size());
+        credentials.values().forEach(credential -> credential.encode(out));
     }
 
-    private static SortedMap<String, Credential> readCredentials(Input in, int format)
+    public static SortedMap<String, Credential> readCredentials(Input in)
             throws MalformedException {
         SortedMap<String, Credential> credentials = new TreeMap<>();
-        for (int remaining = format < STATE_FORMAT_WITH_CREDENTIALS ? 0 : in.count(2);
-                remaining > 0;
-                remaining--) {
+        for (int remaining = in.count(2); remaining > 0; remaining--) {
             Credential credential = Credential.decode(in);
             credentials.put(credential.name(), credential);
         }
         return credentials;
     }
 
-    private static @Nullable ClusterId readClusterId(Input in) throws MalformedException {
+    public static void putClusterId(Output out, @Nullable ClusterId id) {
+        out.text(id == null ? "" : id.value());
+    }
+
+    public static @Nullable ClusterId readClusterId(Input in) throws MalformedException {
         String id = in.text();
         return id.isEmpty() ? null : new ClusterId(id);
     }
@@ -552,7 +459,7 @@ public final class MetadataCodec {
                         + supported);
     }
 
-    private static void checkEnd(Input in) throws MalformedException {
+    public static void checkEnd(Input in) throws MalformedException {
         if (in.remaining() > 0) {
             throw new MalformedException(in.remaining() + " bytes are left over");
         }
@@ -570,7 +477,7 @@ public final class MetadataCodec {
         return new MemberAddress(peer, http.isEmpty() ? null : HostPort.parse(http));
     }
 
-    private static String readBucketName(Input in) throws MalformedException {
+    static String readBucketName(Input in) throws MalformedException {
         String bucket = in.text();
         if (!Key.isClientBucket(bucket)) {
             throw new MalformedException("'" + bucket + "' is not a valid bucket name");

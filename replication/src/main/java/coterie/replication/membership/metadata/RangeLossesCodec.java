@@ -19,7 +19,7 @@ import java.util.TreeSet;
 
 /** Encodes {@link RangeLosses} and its commands, as described in {@code storage/FORMATS.md}. */
 @SuppressWarnings("EnumOrdinal") // the encoded enum is append-only
-final class RangeLossesCodec {
+public final class RangeLossesCodec {
     static final int DAMAGED = 29;
     static final int COMPARED = 30;
     static final int LOST = 31;
@@ -27,7 +27,7 @@ final class RangeLossesCodec {
 
     private RangeLossesCodec() {}
 
-    static void put(Output out, RangeLosses losses) {
+    public static void put(Output out, RangeLosses losses) {
         out.varint(losses.damaged().size());
         losses.damaged()
                 .forEach((member, partitions) -> {
@@ -49,7 +49,7 @@ final class RangeLossesCodec {
         out.u64(losses.epochs().last());
     }
 
-    static RangeLosses read(Input in) throws MalformedException {
+    public static RangeLosses read(Input in) throws MalformedException {
         SortedMap<NodeId, Set<PartitionId>> damaged = new TreeMap<>();
         for (int remaining = in.count(2); remaining > 0; remaining--) {
             damaged.put(new NodeId(in.text()), readPartitions(in));

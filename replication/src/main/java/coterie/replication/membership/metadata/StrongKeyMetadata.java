@@ -30,7 +30,7 @@ public record StrongKeyMetadata(
     public static final int DEFAULT_REPLICA_COUNT = 3;
 
     /** The initial value, before any command about strong keys. */
-    static final StrongKeyMetadata NONE = new StrongKeyMetadata(0, new TreeMap<>(), null, 0);
+    public static final StrongKeyMetadata NONE = new StrongKeyMetadata(0, new TreeMap<>(), null, 0);
 
     public StrongKeyMetadata {
         disks = Collections.unmodifiableSortedMap(new TreeMap<>(disks));
@@ -63,7 +63,7 @@ public record StrongKeyMetadata(
         return new StrongKeyMetadata(replicaCount, disks, epoch, fencingFloor);
     }
 
-    StrongKeyMetadata withFencingFloorAtLeast(long floor) {
+    public StrongKeyMetadata withFencingFloorAtLeast(long floor) {
         return new StrongKeyMetadata(
                 replicaCount, disks, lossAcceptedAt, Math.max(fencingFloor, floor));
     }

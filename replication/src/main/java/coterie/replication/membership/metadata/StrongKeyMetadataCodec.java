@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * Encodes and decodes {@link StrongKeyMetadata}. It never refers to epoch 0, so 0 encodes an absent
  * epoch.
  */
-final class StrongKeyMetadataCodec {
+public final class StrongKeyMetadataCodec {
 
     private static final int MIN_PARTITION_ENTRY_BYTES = 3;
 
     private StrongKeyMetadataCodec() {}
 
-    static void put(Output out, StrongKeyMetadata metadata) {
+    public static void put(Output out, StrongKeyMetadata metadata) {
         out.u8(metadata.replicaCount());
         put(out, metadata.lossAcceptedAt());
         out.varint(metadata.disks().size());
@@ -43,7 +43,7 @@ final class StrongKeyMetadataCodec {
         out.varint(epoch == null ? 0 : epoch.value());
     }
 
-    static StrongKeyMetadata read(Input in) throws MalformedException {
+    public static StrongKeyMetadata read(Input in) throws MalformedException {
         int replicaCount = in.u8();
         Epoch lossAcceptedAt = readEpoch(in);
         SortedMap<NodeId, RegisteredDisk> disks = new TreeMap<>();

@@ -13,7 +13,6 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 
 /**
  * Recovers a shard's corrupt records from the other replicas, and remembers those that none has.
@@ -24,7 +23,6 @@ public final class CorruptRecords {
     private final DroppedHintRepair droppedHintRepair;
     private final CorruptKeys unrepaired;
     private final LostKeys lostKeys;
-    private final LegacyLossGuard legacyGuard;
 
     private final Set<Key> recoveringKeys = new TreeSet<>();
 
@@ -36,7 +34,6 @@ public final class CorruptRecords {
         this.droppedHintRepair = droppedHintRepair;
         this.unrepaired = new CorruptKeys(shard.environment(), this::checkAndRecover);
         this.lostKeys = new LostKeys(shard, this::recoverRecord);
-        this.legacyGuard = new LegacyLossGuard(shard, this, lostKeys);
     }
 
     /** The number of records that await recovery. Thread-safe. */
@@ -57,7 +54,7 @@ public final class CorruptRecords {
                         });
     }
 
-    boolean arePeersResponsive(PartitionId partition) {
+    private boolean arePeersResponsive(PartitionId partition) {
         return shard.trust().peers(partition).stream().allMatch(shard::isResponsive);
     }
 
@@ -124,7 +121,7 @@ public final class CorruptRecords {
 
     /** What other replicas should learn of a local record. */
     public ReplicatedRecord recordOf(Key key, RecordLookup lookup) {
-        if (LostKeys.needsLostRecord(shard, lookup)) {
+        if (LostKeys.needsLostRecord(lookup)) {
             return LostKeys.lostRecord(shard, key);
         }
         return lookup instanceof RecordLookup.Found found
@@ -132,16 +129,22 @@ public final class CorruptRecords {
                 : new ReplicatedRecord(Siblings.NONE, 0);
     }
 
-    Stream<Key> recoveringKeys() {
-        return recoveringKeys.stream();
+    /**
+     * Whether a comparison could overlook a lost key, because an older release has stored it in a
+     * form that does not spread. The scan after a start converts such keys.
+     */
+    public boolean mayHideLostKeys(PartitionId partition) {
+        return lostKeys.mayNeedConversion(partition);
     }
 
-    Stream<Key> unrepairedKeys() {
-        return unrepaired.keys();
+    /** Whether only this replica knows of a loss, so that a new one would report absent keys. */
+    public boolean hasUnsharedLoss(PartitionId partition) {
+        return shard.trust().markedLosses().lostN(partition) > 0 || mayHideLostKeys(partition);
     }
 
-    public LegacyLossGuard legacyGuard() {
-        return legacyGuard;
+    /** The same for the new replicas of a raised n. */
+    public boolean hasUnsharedLoss(String bucket) {
+        return shard.trust().markedLosses().affects(bucket) || lostKeys.mayNeedConversion();
     }
 
     /** The shard's lost keys and ranges. Thread-safe. */

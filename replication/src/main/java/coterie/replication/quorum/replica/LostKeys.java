@@ -22,7 +22,6 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Knows the names of the corrupt records that no replica could restore. Each is stored as {@link
@@ -56,8 +55,8 @@ final class LostKeys {
     }
 
     /** Whether this is a corrupt record, or a lost key of a cluster version before 0.8. */
-    static boolean needsLostRecord(ShardContext shard, RecordLookup lookup) {
-        return lookup.isLost() && !lookup.siblings().isLost() && shard.rings().sharesLosses();
+    static boolean needsLostRecord(RecordLookup lookup) {
+        return lookup.isLost() && !lookup.siblings().isLost();
     }
 
     /** The key's own N is unknown, so the record goes where reads will look. */
@@ -72,8 +71,7 @@ final class LostKeys {
 
     void confirm(Key key) {
         if (!isConfirmed(key)) {
-            if (shard.rings().sharesLosses()
-                    && !marked().contains(shard.rings().partitionOf(key))) {
+            if (!marked().contains(shard.rings().partitionOf(key))) {
                 converted.add(shard.rings().partitionOf(key));
             }
             shard.trust().onKeyLost(key);
@@ -128,18 +126,6 @@ final class LostKeys {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    boolean isSearching() {
-        return isScanning || (keys.size() < CAPACITY && !partitionsOfKeys().containsAll(marked()));
-    }
-
-    Stream<Key> keys() {
-        return keys.keySet().stream();
-    }
-
-    boolean hasAnyIn(PartitionId partition) {
-        return marked().contains(partition) || partitionsOfKeys().contains(partition);
-    }
-
     /** Whether a lost key may still have the form of a cluster version before 0.8. */
     boolean mayNeedConversion(PartitionId partition) {
         return marked().contains(partition) && !converted.contains(partition);
@@ -183,7 +169,7 @@ final class LostKeys {
         Set<PartitionId> listed = partitionsOfKeys();
         for (PartitionId partition : marked()) {
             boolean needsNames = keys.size() < CAPACITY && !listed.contains(partition);
-            boolean converts = shard.rings().sharesLosses() && !converted.contains(partition);
+            boolean converts = !converted.contains(partition);
             if (!isScanning && (needsNames || converts || toAccept.contains(partition))) {
                 isScanning = true;
                 new Search(partition).start();
@@ -196,7 +182,7 @@ final class LostKeys {
         private final PartitionId partition;
         private final boolean accepts;
         private final long markedAt;
-        private boolean converts = shard.rings().sharesLosses();
+        private boolean converts = true;
         private boolean hasLostKeys;
 
         Search(PartitionId partition) {
@@ -227,7 +213,7 @@ final class LostKeys {
         private void updateEach(Iterator<Scan.Entry> lost, Runnable onDone) {
             while (lost.hasNext()) {
                 Scan.Entry entry = lost.next();
-                if (accepts || needsLostRecord(shard, entry.lookup())) {
+                if (accepts || needsLostRecord(entry.lookup())) {
                     update(entry.key(), () -> updateEach(lost, onDone));
                     return;
                 }
@@ -239,11 +225,7 @@ final class LostKeys {
         private void update(Key key, Runnable onDone) {
             ReplicatedRecord lost = lostRecord(shard, key);
             Merge giveUp =
-                    shard.rings().sharesLosses()
-                            ? new Merge(
-                                    new ReplicatedRecord(Siblings.GIVEN_UP, lost.replicaCount()),
-                                    true)
-                            : VERIFY;
+                    new Merge(new ReplicatedRecord(Siblings.GIVEN_UP, lost.replicaCount()), true);
             if (!accepts) {
                 // A replica that was refilled before the upgrade knows nothing of the key.
                 shard.placement().readReplicas(partition).nodes(lost.replicaCount()).stream()

@@ -104,7 +104,7 @@ final class RecordRecovery extends Operation<Boolean> {
     }
 
     private void markIfLost(RecordLookup local) {
-        if (LostKeys.needsLostRecord(shard(), local)) {
+        if (LostKeys.needsLostRecord(local)) {
             ReplicatedRecord lost = LostKeys.lostRecord(shard(), key);
             merged = merged.merge(lost.siblings());
             replicaCount = Math.max(replicaCount, lost.replicaCount());
@@ -164,7 +164,7 @@ final class RecordRecovery extends Operation<Boolean> {
         } else if (!local.isLost() || !merged.hasNoWrite()) {
             storeMerged(true, this::onVerified);
         } else {
-            if (!local.verified() && shard().rings().sharesLosses()) {
+            if (!local.verified()) {
                 storeMerged(true, () -> {}); // so that the next write counts at once
             }
             onDecided.accept(true);

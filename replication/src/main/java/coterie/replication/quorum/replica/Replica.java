@@ -102,7 +102,7 @@ public final class Replica {
                         corruptRecords.checkRecord(key, lookup) && evidence.countsForStrictRead(),
                         false,
                         lookup.isLost() || claim == Claim.LOST,
-                        claim == Claim.UNDECIDED && shard.rings().sharesLosses());
+                        claim == Claim.UNDECIDED);
         VersionDigest knownDigest = request.knownDigest();
         return knownDigest != null && knownDigest.equals(reply.record().digest(request.key()))
                 ? reply.asDigestMatch()

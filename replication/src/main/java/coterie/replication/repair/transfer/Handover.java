@@ -86,7 +86,7 @@ final class Handover {
      * @param listener receives whether the handover is complete
      */
     void attempt(Consumer<Boolean> listener) {
-        if (!shouldDrop && corruptRecords.legacyGuard().mustKeep(partition)) {
+        if (!shouldDrop && corruptRecords.hasUnsharedLoss(partition)) {
             listener.accept(false);
             return;
         }
@@ -146,13 +146,12 @@ final class Handover {
             if (entry.lookup() instanceof RecordLookup.Found(StoredRecord record)
                     && record.replicaCount() <= position) {
                 if (shouldDrop && !record.verified()) {
-                    hasUnverifiedRecords |= !corruptRecords.legacyGuard().staysBehind(entry);
+                    hasUnverifiedRecords = true;
                     corruptRecords.recoverRecord(entry.key());
                 } else {
                     surplus.add(new PageHandover.SurplusRecord(entry.key(), record));
                 }
-            } else if (entry.lookup() instanceof RecordLookup.Corrupt
-                    && shard.rings().sharesLosses()) {
+            } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
                 hasUnverifiedRecords = true;
                 corruptRecords.recoverRecord(entry.key());
             }

@@ -75,7 +75,6 @@ final class MessageTable {
                     row(0x1C, RepairRequest.Segments.class, RepairRequest.Segments::decode),
                     row(0x1D, PeerRequest.IsCopied.class, PeerRequest.IsCopied::decode),
                     row(0x1E, PeerRequest.AcceptLoss.class, PeerRequest.AcceptLoss::decode),
-                    row(0x1F, RepairRequest.IsWhole.class, RepairRequest.IsWhole::decode),
                     row(0x20, AcceptorCall.class, AcceptorCall::decode),
                     row(0x21, RegisterRequest.Propose.class, RegisterRequest.Propose::decode),
                     row(0x22, RegisterRequest.Fetch.class, RegisterRequest.Fetch::decode),

@@ -192,7 +192,7 @@ final class OutcomeCodec {
             throws MalformedException {
         CausalContext context = VersionCodec.decodeContext(in);
         QuorumReceipt receipt = readReceipt(in);
-        int siblingCount = in.remaining() == 0 ? 0 : Math.clamp(in.varint(), 0, Integer.MAX_VALUE);
+        int siblingCount = Math.clamp(in.varint(), 0, Integer.MAX_VALUE);
         int partial = in.remaining() == 0 ? 0 : Math.min(in.u8(), PARTIAL_READS.size());
         return new WriteOutcome.Written(
                 context,

@@ -101,7 +101,7 @@ public sealed interface RepairReply extends PeerReply {
      * @param prunableContexts for each index, the part of a context that it agrees to prune; empty
      *     if the request had only tombstones
      * @param storedAtMillis for each index, the purge time at which it stored an entry that it
-     *     agrees to purge; empty after a drop, and from a release before 0.9.0
+     *     agrees to purge; empty after a drop
      */
     record Collected(
             long id,
@@ -154,31 +154,14 @@ public sealed interface RepairReply extends PeerReply {
      * Whether the replica has completed anti-entropy repair with all other replicas within the
      * requested period.
      */
-    record Verified(long id, Epoch epoch, boolean isVerified, List<Key> corruptKeys)
-            implements RepairReply {
-        private static final int VERIFIED = 1;
-        private static final int HAS_KEYS = 2;
-
-        public Verified(long id, Epoch epoch, boolean isVerified) {
-            this(id, epoch, isVerified, List.of());
-        }
-
+    record Verified(long id, Epoch epoch, boolean isVerified) implements RepairReply {
         @Override
         public void encode(Output out) {
-            out.u8((isVerified ? VERIFIED : 0) | (corruptKeys.isEmpty() ? 0 : HAS_KEYS));
-            if (!corruptKeys.isEmpty()) {
-                out.varint(corruptKeys.size());
-                corruptKeys.forEach(key -> MessageFields.putKey(out, key));
-            }
+            out.u8(isVerified ? 1 : 0);
         }
 
         static Verified decode(long id, Epoch epoch, Input in) throws MalformedException {
-            int flags = in.u8();
-            List<Key> keys = new ArrayList<>();
-            for (int left = (flags & HAS_KEYS) == 0 ? 0 : in.count(2); left > 0; left--) {
-                keys.add(MessageFields.readKey(in));
-            }
-            return new Verified(id, epoch, (flags & VERIFIED) != 0, keys);
+            return new Verified(id, epoch, (in.u8() & 1) != 0);
         }
     }
 

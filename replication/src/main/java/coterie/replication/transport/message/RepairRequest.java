@@ -197,7 +197,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
      * @param after the key after which the peer starts scanning for these records, or null
      * @param tombstones 1 to {@value #MAX_TOMBSTONES} entries, in storage order
      * @param storedAtMillis for each entry of a drop, the latest purge time at which a replica
-     *     stored it; empty if a replica runs a release before 0.9.0
+     *     stored it
      */
     record CollectTombstones(
             long id,
@@ -239,7 +239,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             MessageFields.putTrailingTimes(out, storedAtMillis);
         }
 
-        /** Selects a kind that a node that cannot prune contexts rejects as unsupported. */
+        /** Selects the kind of message that has contexts. */
         boolean hasContexts() {
             return tombstones.stream().anyMatch(Purge::isContextPruning);
         }
@@ -438,27 +438,6 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             }
             return new Segments(
                     id, epoch, partition, new SegmentQuery.Between(minReplicaCount, boundaries));
-        }
-    }
-
-    /** Asks whether the replica has, or has restored, all records that it ever stored. */
-    record IsWhole(long id, Epoch epoch, PartitionId partition, int n)
-            implements RepairRequest<RepairReply.Verified> {
-        @Override
-        public Class<RepairReply.Verified> replyType() {
-            return RepairReply.Verified.class;
-        }
-
-        @Override
-        public void encode(Output out) {
-            out.u16(partition.value());
-            out.u8(n);
-        }
-
-        /** Release 0.6.0 asks about all records that have a second copy. */
-        static IsWhole decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new IsWhole(
-                    id, epoch, MessageFields.readPartition(in), in.remaining() == 0 ? 2 : in.u8());
         }
     }
 }

@@ -15,7 +15,7 @@ public sealed interface RollbackMessage extends NodeMessage {
      */
     record PurgeReport(long nowMillis, long watermarkMillis) {
 
-        /** Stands for the report of a release before 0.9.0. */
+        /** Knows of no purge, and has no time. */
         public static final PurgeReport NONE = new PurgeReport(0, 0);
     }
 
@@ -48,16 +48,13 @@ public sealed interface RollbackMessage extends NodeMessage {
         }
 
         static WitnessRequest decode(Epoch epoch, Input in) throws MalformedException {
-            long runId = in.u64();
-            long checkpoint = in.u64();
-            if (in.remaining() == 0) {
-                return new WitnessRequest(epoch, runId, checkpoint, 0, 0, PurgeReport.NONE);
-            }
-            long position = in.u64();
-            long runOrder = in.u64();
-            PurgeReport purges =
-                    in.remaining() == 0 ? PurgeReport.NONE : new PurgeReport(in.u64(), in.u64());
-            return new WitnessRequest(epoch, runId, checkpoint, position, runOrder, purges);
+            return new WitnessRequest(
+                    epoch,
+                    in.u64(),
+                    in.u64(),
+                    in.u64(),
+                    in.u64(),
+                    new PurgeReport(in.u64(), in.u64()));
         }
     }
 
@@ -69,8 +66,8 @@ public sealed interface RollbackMessage extends NodeMessage {
      * @param checkpoint the run's progress counter
      * @param position as in {@link PositionReport}
      * @param runOrder as in {@link PositionReport}, or 0 if unknown
-     * @param guessedPurgeMillis what a release before 0.9.0 kept instead of a watermark, or 0. Such
-     *     a release sends it in the watermark's place
+     * @param guessedPurgeMillis what a release before 0.9.0 left in the directory instead of a
+     *     watermark, or 0
      */
     record WitnessReply(
             Epoch epoch,
@@ -87,11 +84,6 @@ public sealed interface RollbackMessage extends NodeMessage {
             this(epoch, runId, checkpoint, position, runOrder, PurgeReport.NONE, 0);
         }
 
-        /**
-         * The position in a response of version 0.2.0, which does not know {@link PositionReport}.
-         */
-        public static final long POSITION_NOT_SUPPORTED = -1;
-
         @Override
         public void encode(Output out) {
             out.u64(runId);
@@ -106,23 +98,11 @@ public sealed interface RollbackMessage extends NodeMessage {
         static WitnessReply decode(Epoch epoch, Input in) throws MalformedException {
             long runId = in.u64();
             long checkpoint = in.u64();
-            if (in.remaining() == 0) {
-                return new WitnessReply(epoch, runId, checkpoint, POSITION_NOT_SUPPORTED, 0);
-            }
             long position = in.u64();
             long runOrder = in.u64();
-            long purgedMillis = in.remaining() == 0 ? 0 : in.u64();
-            boolean isGuess = in.remaining() == 0;
-            PurgeReport purges =
-                    isGuess ? PurgeReport.NONE : new PurgeReport(in.u64(), purgedMillis);
-            return new WitnessReply(
-                    epoch,
-                    runId,
-                    checkpoint,
-                    position,
-                    runOrder,
-                    purges,
-                    isGuess ? purgedMillis : in.u64());
+            long watermarkMillis = in.u64();
+            PurgeReport purges = new PurgeReport(in.u64(), watermarkMillis);
+            return new WitnessReply(epoch, runId, checkpoint, position, runOrder, purges, in.u64());
         }
     }
 

@@ -7,7 +7,6 @@ import static coterie.storage.LossMarker.SINGLE_COPIES;
 import static coterie.storage.LossMarker.UNKNOWN_COPIES;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -23,31 +22,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lost ranges of cluster versions before 0.8, which only the damaged shard's markers record.
- * From then on, a marker lasts only until the metadata log has its report.
+ * The lost ranges that only a shard's own markers record. A marker lasts until the metadata log has
+ * its report. A directory from before cluster version 0.8 can have such markers for any N.
  */
-public final class LegacyLossMarkers {
+public final class MarkedLosses {
     private final NodeId self;
     private final RepairTable table;
     private final Rings rings;
     private final List<PartitionId> partitions;
-    private final Runnable onChanged;
 
-    LegacyLossMarkers(
-            NodeId self,
-            RepairTable table,
-            Rings rings,
-            List<PartitionId> partitions,
-            Runnable onChanged) {
+    MarkedLosses(NodeId self, RepairTable table, Rings rings, List<PartitionId> partitions) {
         this.self = self;
         this.table = table;
         this.rings = rings;
         this.partitions = partitions;
-        this.onChanged = onChanged;
     }
 
-    /** Whether the marker of damage is there, which an assessment replaces. */
-    public boolean isDamaged(PartitionId partition) {
+    private boolean isDamaged(PartitionId partition) {
         return table.has(LOCAL_COPIES.in(partition));
     }
 
@@ -93,7 +84,7 @@ public final class LegacyLossMarkers {
                 .orElse(0);
     }
 
-    /** An only copy needs no assessment. */
+    /** Damage to an only copy is a loss, whatever the other members report. */
     private int lostN(PendingRepair row) {
         return switch (LossMarker.of(row)) {
             case LOCAL_COPIES ->
@@ -112,52 +103,12 @@ public final class LegacyLossMarkers {
         return rings.readRing().replicas(partition).nodes(n).equals(List.of(self));
     }
 
-    /** The damaged partitions, and the losses of unknown size. */
-    public List<PartitionId> unassessed() {
-        return partitionsOf(
-                table.rows(row -> LossMarker.of(row) == LOCAL_COPIES || isSizeUnknown(row))
-                        .keySet());
-    }
-
-    /**
-     * Makes a damaged partition whole or lost.
-     *
-     * @param n the largest N whose replicas all lack records, or 0
-     */
-    public void onAssessed(PartitionId partition, int n) {
-        PendingRepair ofUnknownSize = ALL_COPIES.in(partition);
-        Runnable end =
-                () -> {
-                    onChanged.run();
-                    table.clear(LOCAL_COPIES.in(partition));
-                };
-        if (!isDamaged(partition) && isSizeUnknown(ofUnknownSize)) {
-            setSize(ofUnknownSize, n);
-        } else if (n > 0 && isDamaged(partition)) {
-            table.apply(
-                    new MarkPending(
-                            hasExactLosses() ? LossMarker.upTo(n, partition) : ofUnknownSize),
-                    end);
-        } else {
-            end.run();
-        }
-    }
-
-    /** Some N was lost, even if a replaced disk now looks whole. */
-    private void setSize(PendingRepair marker, int n) {
-        int lowestN = rings.metadata().replicaCounts().tailSet(2).first();
-        table.apply(
-                new MarkPending(LossMarker.upTo(Math.max(n, lowestN), marker.partition())),
-                () -> table.clear(marker));
-    }
-
     /**
      * A loss from before version 0.7 counts for every N. After a drop it stays so, because a newer
      * marker would cover the dropped bucket again.
      */
     private boolean isSizeUnknown(PendingRepair row) {
         return LossMarker.of(row) == ALL_COPIES
-                && hasExactLosses()
                 && table.has(row)
                 && exclusionsOf(row.partition()).findAny().isEmpty();
     }
@@ -168,7 +119,7 @@ public final class LegacyLossMarkers {
 
     /** A bucket does not become lost because its n is lowered. */
     void onMetadataChanged(ClusterMetadata before) {
-        for (PartitionId partition : hasExactLosses() ? lostPartitions() : List.<PartitionId>of()) {
+        for (PartitionId partition : lostPartitions()) {
             int n = lostN(partition);
             // The loss may yet grow, or be of keys that chose their own N in any bucket.
             if (isDamaged(partition) || before.replicaCounts().first() > n) {
@@ -187,28 +138,7 @@ public final class LegacyLossMarkers {
         }
     }
 
-    /**
-     * Makes the missing keys of the lost ranges absent. Damage that is not assessed yet remains.
-     *
-     * @param bucket null for all
-     */
-    void accept(@Nullable String bucket, Runnable onDurable) {
-        table.applyAll(
-                bucket == null
-                        ? table.rows(row -> lostN(row) > 0).keySet().stream()
-                                .map(RepairTable::clearing)
-                                .toList()
-                        : lostPartitions().stream()
-                                .map(partition ->
-                                        new MarkPending(LossMarker.excluding(bucket, partition)))
-                                .toList(),
-                () -> {
-                    onChanged.run();
-                    onDurable.run();
-                });
-    }
-
-    /** Applies the ring and the cluster version to a marker. */
+    /** Applies the ring to a marker. */
     void review(PendingRepair marker) {
         PartitionId partition = marker.partition();
         LossMarker kind = LossMarker.of(marker);
@@ -221,15 +151,22 @@ public final class LegacyLossMarkers {
             table.clear(marker);
         } else if (kind == UNKNOWN_COPIES) {
             table.apply(new MarkPending(SINGLE_COPIES.in(partition)), () -> table.clear(marker));
-        } else if (rings.sharesLosses() && isSizeUnknown(marker)) {
+        } else if (isSizeUnknown(marker)) {
             // The metadata log finds its size, when all the replicas have reported their damage.
-            table.apply(new MarkPending(LOCAL_COPIES.in(partition)), () -> setSize(marker, 0));
+            table.apply(new MarkPending(LOCAL_COPIES.in(partition)), () -> setLowestSize(marker));
         }
     }
 
+    /** Some N was lost, even if a replaced disk now looks whole. */
+    private void setLowestSize(PendingRepair marker) {
+        int lowestN = rings.metadata().replicaCounts().tailSet(2).first();
+        table.apply(
+                new MarkPending(LossMarker.upTo(lowestN, marker.partition())),
+                () -> table.clear(marker));
+    }
+
     private boolean isPartOfDamageReport(PendingRepair marker) {
-        return rings.sharesLosses()
-                && DamageReporter.MARKERS.contains(LossMarker.of(marker))
+        return DamageReporter.MARKERS.contains(LossMarker.of(marker))
                 && isDamaged(marker.partition());
     }
 
@@ -258,10 +195,5 @@ public final class LegacyLossMarkers {
                 .filter(exclusion -> table.commitOf(exclusion) > table.commitOf(marker))
                 .map(LossMarker::excludedHash)
                 .collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    /** Release 0.6.0 would forget the markers that it does not know. */
-    private boolean hasExactLosses() {
-        return rings.metadata().supports(ClusterVersion.V0_7);
     }
 }
