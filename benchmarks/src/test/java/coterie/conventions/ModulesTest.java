@@ -1,5 +1,11 @@
 package coterie.conventions;
 
+import java.util.List;
+
+import java.util.EnumSet;
+
+import coterie.replication.membership.metadata.ClusterVersion;
+
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -279,8 +285,17 @@ class ModulesTest {
                 .check(allClasses);
     }
 
-    @Test
-    void packagesHaveNoDependencyCycles() {
+    /** After {@link ClusterVersion#PREVIOUS} has risen, this names the checks that can be deleted. */
+@Test
+void onlyMigrationPackagesNameAVersionThatEveryServingClusterHas() {
+List<String> versions = EnumSet.range(ClusterVersion.V0_1, ClusterVersion.PREVIOUS).stream().map(Enum::name).toList();
+noClasses().that().resideOutsideOfPackage("..migration..").and().doNotBelongToAnyOf(ClusterVersion.class)
+.should().getFieldWhere(DescribedPredicate.describe("it is one of " + versions, access -> access.getTargetOwner().isEquivalentTo(ClusterVersion.class) && versions.contains(access.getName())))
+.check(allClasses);
+}
+
+@Test
+void packagesHaveNoDependencyCycles() {
         slices().matching("coterie.(**)").should().beFreeOfCycles().check(allClasses);
     }
 
