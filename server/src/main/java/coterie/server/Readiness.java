@@ -17,6 +17,7 @@ import coterie.server.StartupProgress.ConnectionState;
 import coterie.storage.version.Value;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -89,6 +90,11 @@ final class Readiness {
     }
 
     private String describeMigration() {
+        for (PeerStatus peer : transport.peers()) {
+            if (peer.rejection() == RejectionReason.INCOMPATIBLE_VERSION) {
+                return peer.rejectionDetail();
+            }
+        }
         List<NodeId> absent = absentMembers();
         return ("the cluster's version is %s, and this release serves only from %s on."
                         + " Start all members with this release%s. With upgrade.hold, then run"
@@ -213,6 +219,8 @@ final class Readiness {
             } else if (isRecovering.getAsBoolean()) {
                 gate.updateClosedReason("the node is starting, and is recovering a shard");
             } else {
+                gate.updateClosedReason(
+                        Objects.requireNonNullElse(reasonToReject(), "the node is starting"));
                 StartupProgress progress = progress(peers, runningMembers);
                 boolean isDue = waitedNanos >= progress.timeout().toNanos();
                 if ((isDue || (progress.hasLeaseAndFeatures() && node.isVerified()))

@@ -86,8 +86,8 @@ class MetadataLinesTest {
     void anUpgradeNamesItsVersion() {
         ClusterMetadata old = metadata(initial);
 
-        assertThat(MetadataLines.between(old, old.upgradedTo(ClusterVersion.V0_5)))
-                .containsExactly("the upgrade to cluster version 0.5 is final");
+        assertThat(MetadataLines.between(old, old.upgradedTo(ClusterVersion.LATEST)))
+                .containsExactly("the upgrade to cluster version 0.10 is final");
     }
 
     private static Membership accepted(RingChangeResult result) {

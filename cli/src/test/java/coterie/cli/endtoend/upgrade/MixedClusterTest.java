@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("upgrades")
 class MixedClusterTest {
 
-    private static final ClusterVersion RELEASED_VERSION = ClusterVersion.V0_9;
+    private static final ClusterVersion RELEASED_VERSION = ClusterVersion.PREVIOUS;
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final SortedMap<String, String> written = new TreeMap<>();
@@ -53,7 +54,7 @@ class MixedClusterTest {
     @Test
     void theLastReleaseIsUpgradedNodeByNodeAndCanBeRolledBackUntilTheUpgradeIsFinal()
             throws Exception {
-        String releasedClassPath = ReleasedBuild.classPath();
+        String releasedClassPath = ReleasedBuild.classPath(ReleasedBuild.LAST);
         try (PartitionableCluster cluster =
                 new PartitionableCluster(directory, 3, 5, "--anti-entropy.interval=30s")) {
             IntStream.of(0, 1, 2, 4).forEach(node -> cluster.setClassPath(node, releasedClassPath));
@@ -103,6 +104,96 @@ class MixedClusterTest {
             assertThat(cluster.getJson(0, "/v1/cluster").path("members")).hasSize(4);
             assertOldVersionCannotStart(cluster, releasedClassPath);
         }
+    }
+
+    /** The operator rolls by mistake, and without {@code upgrade.hold}. */
+    @Test
+    void newNodesAmongOlderOnesSayWhatToDoAndCanBeRolledBack() throws Exception {
+        String oldClassPath = ReleasedBuild.classPath(ReleasedBuild.BEFORE_LAST);
+        try (PartitionableCluster cluster = startWithKeys(oldClassPath)) {
+            for (int node : List.of(0, 1)) {
+                relaunch(cluster, node, null);
+                awaitNotReady(cluster, node, "runs a release before 0.9");
+            }
+            // These two are a majority of the voters.
+            await(
+                    "a new node leads",
+                    () ->
+                            Set.of("n1", "n2")
+                                    .contains(
+                                            cluster.getJson(0, "/v1/cluster")
+                                                    .path("leader")
+                                                    .asText()));
+            awaitNotReady(cluster, 0, "n3 runs a release before 0.9");
+
+            for (int node : List.of(0, 1)) {
+                relaunch(cluster, node, oldClassPath);
+            }
+            awaitSafe(cluster);
+            writeThroughAll(cluster, "rolled back", 0, 1, 2);
+
+            for (int node : List.of(0, 1, 2)) {
+                cluster.kill(node);
+                cluster.setClassPath(node, null);
+            }
+            cluster.startAll();
+            await("the upgrade is final", () -> isUpgradeFinal(cluster));
+            assertAllKeysReadableAt(cluster, 0, 1, 2);
+        }
+    }
+
+    /** The packages set {@code upgrade.hold}, so an operator can easily forget to finalize. */
+    @Test
+    void aNewNodeCompletesTheHeldUpgradeToTheLastRelease() throws Exception {
+        String lastClassPath = ReleasedBuild.classPath(ReleasedBuild.LAST);
+        try (PartitionableCluster cluster =
+                startWithKeys(ReleasedBuild.classPath(ReleasedBuild.BEFORE_LAST))) {
+            for (int node : List.of(0, 1, 2)) {
+                cluster.kill(node);
+                cluster.setFlags(node, "--upgrade.hold");
+                cluster.setClassPath(node, lastClassPath);
+            }
+            cluster.startAll();
+            relaunch(cluster, 0, null);
+            awaitNotReady(cluster, 0, "the cluster's version is 0.8");
+            assertAllKeysReadableAt(cluster, 1, 2);
+
+            await(
+                    "the version rises",
+                    () -> finalizeUpgrade(cluster).err().contains("now serves at version 0.9"));
+            assertThat(Objects.requireNonNull(cluster.process(0)).nextLine()).startsWith("ready ");
+            awaitSafe(cluster);
+            writeThroughAll(cluster, "mixed", 0, 1, 2);
+            assertAllKeysReadableAt(cluster, 0, 1, 2);
+        }
+    }
+
+    private PartitionableCluster startWithKeys(String classPath) {
+        PartitionableCluster cluster = new PartitionableCluster(directory, 3);
+        cluster.bypassProxies();
+        IntStream.range(0, 3).forEach(node -> cluster.setClassPath(node, classPath));
+        try {
+            writeThroughAll(cluster.startAll(), "released", 0, 1, 2);
+            return cluster;
+        } catch (RuntimeException | AssertionError e) {
+            cluster.close();
+            throw e;
+        }
+    }
+
+    private static void relaunch(
+            PartitionableCluster cluster, int node, @Nullable String classPath) {
+        cluster.kill(node);
+        cluster.setClassPath(node, classPath);
+        cluster.launch(node);
+    }
+
+    private static void awaitNotReady(PartitionableCluster cluster, int node, String reason) {
+        await(
+                reason,
+                () ->
+                        new String(cluster.client(node).get("/health/ready").body(), UTF_8)
+                                .contains(reason));
     }
 
     private static void raiseNOfABucketWithAKey(ApiClient api) {

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** Builds the last release from the project's history, and keeps it for later runs. */
+/** Builds a release from the project's history, and keeps it for later runs. */
 final class ReleasedBuild {
 
     private static final Path ROOT =
@@ -18,21 +18,22 @@ final class ReleasedBuild {
     private static final Path LOG = BUILDS.resolve("build.log");
     private static final long TIMEOUT_MINUTES = 30;
 
-    private static final String COMMIT = "c2074e56";
+    static final String LAST = "c2074e56";
+    static final String BEFORE_LAST = "1dd4ce8";
 
     private ReleasedBuild() {}
 
     /** Returns the class path of its nodes. */
-    static String classPath() throws IOException, InterruptedException {
-        Path clone = Files.createDirectories(BUILDS).resolve(COMMIT);
+    static String classPath(String commit) throws IOException, InterruptedException {
+        Path clone = Files.createDirectories(BUILDS).resolve(commit);
         assumeTrue(
-                run(ROOT, "git", "cat-file", "-e", COMMIT + "^{commit}"),
+                run(ROOT, "git", "cat-file", "-e", commit + "^{commit}"),
                 "this clone has no history");
         if (!Files.exists(clone)) {
             runOrFail(
                     ROOT, "git", "clone", "-q", "--shared", "--no-checkout", ".", clone.toString());
         }
-        runOrFail(clone, "git", "checkout", "-q", COMMIT);
+        runOrFail(clone, "git", "checkout", "-q", commit);
         runOrFail(clone, "./coterie", "--version");
         return clone.resolve("target/launcher/node") + "/*";
     }

@@ -17,7 +17,6 @@ import coterie.server.HostContext;
 import coterie.server.LocalCluster;
 import coterie.server.StartException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -25,7 +24,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -34,8 +32,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -686,16 +682,7 @@ class ReleasedVersionsTest {
     }
 
     private void unpack(String version) throws IOException {
-        try (InputStream archive = getClass().getResourceAsStream("/released/" + version + ".zip");
-                ZipInputStream files = new ZipInputStream(Objects.requireNonNull(archive))) {
-            for (ZipEntry entry = files.getNextEntry();
-                    entry != null;
-                    entry = files.getNextEntry()) {
-                Path file = dir.resolve(entry.getName());
-                Files.createDirectories(Objects.requireNonNull(file.getParent()));
-                Files.copy(files, file);
-            }
-        }
+        ReleasedArchive.unpack(version, dir);
         salvagedByRelease = salvagedShards();
     }
 
