@@ -361,6 +361,19 @@ class FlusherTest {
         assertThat(flushedRecords()).isEqualTo(2 * KEYS + recordsAfterChunks(1));
     }
 
+    /** A backup opens its view at any moment, so it would copy a part of the flush. */
+    @Test
+    void slowFlushStaysAtomicWhileAFlushHandleIsOpen() {
+        write("k");
+        shard.setNanosPerClockRead(Flusher.MAX_CHUNK_NANOS + 1);
+
+        try (Engine.Flush _ = ((Engine) shard.engine()).flush()) {
+            shard.runUntil(() -> flushedRecords() > 0);
+
+            assertThat(flushedRecords()).isEqualTo(KEYS);
+        }
+    }
+
     @Test
     void losingTheLogDuringAFlushIsDetectedAsDataLoss() throws IOException {
         shard.engine()
