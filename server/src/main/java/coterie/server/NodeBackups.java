@@ -198,10 +198,6 @@ record NodeBackups(
                         "the node's disk is full, and writes need the space that the backup holds."
                                 + " Add disk space"
                                 + REMEDIES;
-                case MAP_FULL ->
-                        "a shard's file has reached its maximum size, and writes need the space"
-                                + " that the backup holds. Add a node"
-                                + REMEDIES;
                 case MAP_MUST_GROW ->
                         "a shard has outgrown its memory map, which cannot grow during a backup."
                                 + " The next backup can reuse that space";

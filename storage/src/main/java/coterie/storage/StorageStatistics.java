@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param queuedUpdates updates currently queued for the writer
  * @param hints hints stored for other nodes
  * @param hintBytes the sum of their {@link Hint#accountedBytes}
- * @param full whether writes are rejected because the disk or the map is full
+ * @param full whether writes are rejected because the disk is full
  * @param stopped whether the shard has stopped serving because its disk failed
  * @param corruption see {@link StorageEngine#corruption}
  * @param mapsShortOfIdSpace some maps whose space for request ids is nearly full

@@ -22,7 +22,7 @@ public sealed interface UpdateOutcome {
     enum Cause {
         /** The writer's queue is full. */
         OVERLOADED,
-        /** The disk or LMDB's memory map is full. */
+        /** The disk is full. */
         FULL,
         /** The caller stopped waiting before the update was applied. */
         EXPIRED,

@@ -6,10 +6,12 @@ import java.io.IOException;
  * Checks that there is disk space for a batch before any of its records are exposed. LMDB detects a
  * full disk only at commit, when the records are already being sent to other nodes.
  *
- * <p>There is space if the file can grow within both the disk and the maximum map size, or if it
- * has free pages. Ordinary writes never use the reserve. A delete that finds too little space
- * releases the reserve file, and ordinary writes are then rejected until the reserve can be
- * recreated. Free pages that a backup holds do not count.
+ * <p>There is space if the file can grow, or if it has free pages. Ordinary writes never use the
+ * reserve. A delete that finds too little space releases the reserve file, and ordinary writes are
+ * then rejected until the reserve can be recreated.
+ *
+ * <p>Free pages that a backup holds do not count. The backup is aborted if a write would be
+ * rejected, and those pages would make it fit.
  */
 final class DiskSpaceGuard {
 
@@ -17,8 +19,8 @@ final class DiskSpaceGuard {
     static final long HEADROOM_BYTES = 2L << 20;
 
     /**
-     * What a backup and the growth of the log leave of the disk. Once one shard's file has taken
-     * the rest, the other shards still find their headroom, and can grow a little.
+     * The free space that neither a backup nor the log may take. A file never shrinks, so a shard
+     * that grew into this space would leave the other shards without their headroom permanently.
      */
     private static final long SHARED_BYTES = 2 * HEADROOM_BYTES;
 
@@ -46,17 +48,15 @@ final class DiskSpaceGuard {
 
     private final Tables tables;
     private final DiskSpace space;
-    private final long mapMaxBytes;
     private final EngineRuntime runtime;
     private long usableBytes;
     private long lastCheckNanos;
     private volatile boolean full;
 
-    DiskSpaceGuard(Tables tables, DiskSpace space, long mapMaxBytes, EngineRuntime runtime)
-            throws IOException {
+    DiskSpaceGuard(Tables tables, DiskSpace space, EngineRuntime runtime) throws IOException {
         this.tables = tables;
         this.space = space;
-        this.mapMaxBytes = mapMaxBytes;
+
         this.runtime = runtime;
         rebuildReserveIfPossible();
     }
@@ -66,22 +66,11 @@ final class DiskSpaceGuard {
             if (!space.hasReserve()) {
                 rebuildReserveIfPossible();
             }
-            full =
-                    !space.hasReserve()
-                            || availableBytes(mapMaxBytes - space.reserveBytes(), batchBytes)
-                                    < requiredBytes(batchBytes);
+            full = !space.hasReserve() || missingBytes(usableBytes(batchBytes), batchBytes) > 0;
             return !full;
         } catch (IOException e) {
             full = true;
             return false;
-        }
-    }
-
-    /** Lets a running backup give way again, because an ordinary write has found space. */
-    void onWritesFit() {
-        BackupHold backup = tables.backupHold();
-        if (backup != null) {
-            backup.onWritesFit();
         }
     }
 
@@ -97,78 +86,55 @@ final class DiskSpaceGuard {
             return false;
         }
         return backup.givesWay()
-                ? spaceDuringBackup(bytes, 1) < requiredBytes(bytes)
-                : !fitsIntoShare(backup, bytes, rows);
-    }
-
-    private boolean fitsIntoShare(BackupHold backup, long bytes, long rows) {
-        long neededBytes = requiredBytes(bytes) + rows * PINNED_BYTES_PER_ROW;
-        return spaceDuringBackup(neededBytes, backup.shardCount()) >= neededBytes;
+                ? missingBytes(shareBytes(bytes, 1), bytes) > 0
+                : missingBytes(shareBytes(bytes, backup.shardCount()), bytes)
+                                + rows * PINNED_BYTES_PER_ROW
+                        > 0;
     }
 
     /**
-     * Offers a running backup to give way if no space is left, and returns how many bytes the next
-     * chunk of a flush may store without taking the space of other shards.
+     * Lets a running backup give way if no space is left, and returns how many bytes the next chunk
+     * of a flush may store without taking the space of other shards.
      */
-    long makeSpaceForChunk(long unflushedBytes, long unflushedRows) {
+    long makeSpaceForChunk(long unflushedBytes) {
         BackupHold backup = tables.backupHold();
-        if (backup == null
-                || !backup.givesWay()
-                || fitsIntoShare(backup, unflushedBytes, unflushedRows)) {
+        if (backup == null || !backup.givesWay()) {
             return Long.MAX_VALUE;
         }
         abortBackupIfNeeded(0);
-        long spareBytes = spaceDuringBackup(unflushedBytes, backup.shardCount()) - HEADROOM_BYTES;
+        long spareBytes = -missingBytes(shareBytes(unflushedBytes, backup.shardCount()), 0);
         return Math.max(MIN_CHUNK_BYTES, spareBytes / WRITE_AMPLIFICATION);
     }
 
-    /** Offers a running backup to give way, if a batch does not fit beside it. */
+    /**
+     * Aborts a running backup if the batch does not fit beside it, and the backup holds what is
+     * missing. While the batch still fits into {@link #SHARED_BYTES}, an abort helps only if it
+     * keeps the file from growing, so the backup must hold all that the batch requires.
+     */
     void abortBackupIfNeeded(long batchBytes) {
-        long neededBytes = requiredBytes(batchBytes);
-        if (spaceDuringBackup(batchBytes, 1) < neededBytes) {
-            long growthBytes = Math.min(usableBytesOrZero(batchBytes), mapGrowthBytes());
+        if (missingBytes(shareBytes(batchBytes, 1), batchBytes) > 0) {
+            long missingBytes = missingBytes(usableBytesOrZero(batchBytes), batchBytes);
             boolean _ =
-                    abortBackup(
-                            neededBytes, neededBytes - Math.max(0, growthBytes) - freePageBytes());
+                    abortBackupIfItHolds(
+                            missingBytes > 0 ? missingBytes : requiredBytes(batchBytes));
         }
     }
 
     /** Returns whether a backup has released its pages, because a commit found no space. */
     boolean abortBackupAfter(IOException commitError) {
-        return tables.backupHold() != null
-                && isDiskFullError(commitError)
-                && abortBackup(HEADROOM_BYTES, HEADROOM_BYTES);
+        return isDiskFullError(commitError) && abortBackupIfItHolds(HEADROOM_BYTES);
     }
 
-    private long spaceDuringBackup(long batchBytes, int shares) {
-        long growthBytes = Math.min(diskShareBytes(batchBytes, shares), mapGrowthBytes());
-        return Math.max(0, growthBytes) + freePageBytes();
-    }
-
-    private long diskShareBytes(long neededBytes, int shares) {
-        long spareBytes = usableBytesOrZero(neededBytes) - SHARED_BYTES;
-        return HEADROOM_BYTES + Math.min(spareBytes, spareBytes / shares);
-    }
-
-    private long mapGrowthBytes() {
-        return mapMaxBytes - space.reserveBytes() - tables.endBytes();
-    }
-
-    /**
-     * Without the reserve, writes are rejected whatever a backup releases.
-     *
-     * @param missingBytes not positive while the writes still fit into what the shards share
-     */
-    private boolean abortBackup(long neededBytes, long missingBytes) {
+    /** Without the reserve, writes are rejected whatever a backup releases. */
+    private boolean abortBackupIfItHolds(long bytes) {
         BackupHold backup = tables.backupHold();
-        return backup != null
-                && space.hasReserve()
-                && backup.onOutOfSpace(
-                        mapGrowthBytes() < diskShareBytes(neededBytes, 1)
-                                ? BackupHold.Limit.MAP
-                                : BackupHold.Limit.DISK,
-                        missingBytes > 0 ? missingBytes : neededBytes,
-                        missingBytes > 0);
+        return backup != null && space.hasReserve() && backup.abortIfHolding(bytes);
+    }
+
+    /** Returns how far this file may grow during a backup, if so many files grow at once. */
+    private long shareBytes(long batchBytes, int files) {
+        long spareBytes = usableBytesOrZero(batchBytes) - SHARED_BYTES;
+        return Math.max(0, HEADROOM_BYTES + Math.min(spareBytes, spareBytes / files));
     }
 
     /** Whether the log can grow by this much without taking the last space from the tables. */
@@ -187,8 +153,7 @@ final class DiskSpaceGuard {
     /** Releases the reserve if the deletes need it. Returns false only on an I/O error. */
     boolean makeSpaceForDeletes(long batchBytes) {
         try {
-            if (availableBytes(mapMaxBytes, batchBytes) < requiredBytes(batchBytes)
-                    && space.hasReserve()) {
+            if (missingBytes(usableBytes(batchBytes), batchBytes) > 0 && space.hasReserve()) {
                 space.releaseReserve();
             }
             return true;
@@ -249,16 +214,9 @@ final class DiskSpaceGuard {
         return HEADROOM_BYTES + WRITE_AMPLIFICATION * batchBytes;
     }
 
-    /**
-     * Returns the space available to a batch. Counting free pages is slow, so it is skipped if the
-     * file can grow enough.
-     */
-    private long availableBytes(long mapLimit, long batchBytes) throws IOException {
-        long maxGrowthBytes = Math.min(usableBytes(batchBytes), mapLimit - tables.endBytes());
-        if (maxGrowthBytes >= requiredBytes(batchBytes)) {
-            return maxGrowthBytes;
-        }
-        return Math.max(0, maxGrowthBytes) + freePageBytes();
+    /** Returns the space that a batch lacks if the file can grow this far. It fits at 0 or less. */
+    private long missingBytes(long growthBytes, long batchBytes) {
+        return requiredBytes(batchBytes) - growthBytes - freePageBytes();
     }
 
     private long usableBytes(long batchBytes) throws IOException {

@@ -131,8 +131,7 @@ public final class Engine implements StorageEngine {
         RowScrubber scrubber = new RowScrubber(tables, buffers, partitioner, runId);
         scrubber.checkAtStart(disk.isSuspect(), trees);
         long commit = beginRun(log, dotSequence, trees);
-        diskSpace =
-                new DiskSpaceGuard(tables, disk.space(), settings.mapSize().maxBytes(), runtime);
+        diskSpace = new DiskSpaceGuard(tables, disk.space(), runtime);
         flusher =
                 new Flusher(tables, log, buffers, trees, diskSpace, runtime, commit, memtableBytes);
         groupCommit =

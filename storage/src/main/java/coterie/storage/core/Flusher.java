@@ -298,9 +298,7 @@ public final class Flusher {
         MemtableFlush flush = currentFlush;
         if (flush != null) {
             double minProgress = isAwaited ? 1 : FLUSH_TO_FILL_RATE_RATIO * trigger.fillRatio();
-            long maxBytes =
-                    diskSpace.makeSpaceForChunk(
-                            buffers.unflushedDiskBytes(), buffers.unflushedRows());
+            long maxBytes = diskSpace.makeSpaceForChunk(buffers.unflushedDiskBytes());
             runningCommit = runtime.startCommit(() -> flush.storeNextChunk(minProgress, maxBytes));
         }
     }
@@ -343,8 +341,7 @@ public final class Flusher {
             if (!diskSpace.isDiskFullError(error)) {
                 throw error;
             }
-            runtime.logger()
-                    .log(System.Logger.Level.WARNING, "the disk or LMDB's map is full", error);
+            runtime.logger().log(System.Logger.Level.WARNING, "the disk is full", error);
             return false;
         }
         return true;

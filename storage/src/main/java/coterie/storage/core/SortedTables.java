@@ -151,11 +151,10 @@ public interface SortedTables extends AutoCloseable {
     /** Returns the space usage of the last commit. It never waits for the disk. */
     TableUsage usage();
 
-    /**
-     * Returns the end offset of the last page; see {@link TableUsage}. This is a cheap call for the
-     * writer.
-     */
-    long endBytes();
+    /** Returns the end offset of the last page; see {@link TableUsage}. */
+    default long endBytes() {
+        return usage().endBytes();
+    }
 
     /**
      * Returns the current size of the memory map, up to which the tables can grow without a resize.

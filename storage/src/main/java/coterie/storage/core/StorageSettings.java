@@ -14,9 +14,9 @@ import java.time.Duration;
  * @param durability when a write is acknowledged
  * @param syncInterval the time between commits with async durability; a crash may lose the writes
  *     of one interval and of the commit that ends it
- * @param reserveBytes the space per shard that is reserved for deletes when the disk or the map is
- *     full
- * @param mapSize the size of each shard's memory map
+ * @param reserveBytes the space per shard that is reserved for deletes when the disk is full
+ * @param initialMapBytes the size of each shard's memory map until it must grow; a map uses address
+ *     space, but neither memory nor disk
  * @param queue the limits of each writer's queue
  * @param maxHintBytes the maximum size of the hints for one target, divided evenly among the shards
  * @param memtableBytes the bytes of logged records that each shard buffers in memory before
@@ -32,7 +32,7 @@ public record StorageSettings(
         Durability durability,
         Duration syncInterval,
         long reserveBytes,
-        MapSize mapSize,
+        long initialMapBytes,
         QueueBounds queue,
         long maxHintBytes,
         long memtableBytes,
@@ -41,9 +41,6 @@ public record StorageSettings(
         RegisterDigester registerDigester) {
 
     private static final long MIB = 1L << 20;
-
-    /** Half of the 47-bit address space that Linux gives a process. */
-    private static final long MAX_MAP_BYTES = 1L << 46;
 
     /**
      * @throws IllegalArgumentException naming the setting that is out of range
@@ -55,23 +52,6 @@ public record StorageSettings(
         requireAtLeast("hints.max-bytes", 0, maxHintBytes);
         requireAtLeast("memtableBytes", 1, memtableBytes);
         requireAtLeast("recordsPerLeaf", 1, recordsPerLeaf);
-    }
-
-    /**
-     * The size of a memory map, which uses address space but neither memory nor disk.
-     *
-     * @param initialBytes the initial size
-     * @param maxBytes the size up to which the map doubles
-     */
-    public record MapSize(long initialBytes, long maxBytes) {
-
-        /**
-         * @throws IllegalArgumentException naming the size that is out of range
-         */
-        public MapSize {
-            requireAtLeast("the initial map size", MIB, initialBytes);
-            requireAtLeast("the maximum map size", initialBytes, maxBytes);
-        }
     }
 
     /**
@@ -104,7 +84,7 @@ public record StorageSettings(
                 Durability.SYNC,
                 Duration.ofMillis(200),
                 16 * MIB,
-                new MapSize(1024 * MIB, MAX_MAP_BYTES),
+                1024 * MIB,
                 new QueueBounds(16_384, 64 * MIB),
                 1024 * MIB,
                 16 * MIB,
@@ -119,7 +99,7 @@ public record StorageSettings(
                 newDurability,
                 interval,
                 reserveBytes,
-                mapSize,
+                initialMapBytes,
                 queue,
                 maxHintBytes,
                 memtableBytes,
@@ -129,30 +109,34 @@ public record StorageSettings(
     }
 
     public StorageSettings withReserveBytes(long bytes) {
-        return with(bytes, mapSize, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
+        return with(bytes, initialMapBytes, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
     }
 
-    public StorageSettings withMapSize(long initialBytes, long maxBytes) {
-        MapSize newMap = new MapSize(initialBytes, maxBytes);
-        return with(reserveBytes, newMap, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
+    public StorageSettings withInitialMapBytes(long bytes) {
+        return with(reserveBytes, bytes, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
     }
 
     public StorageSettings withQueue(int updates, long bytes) {
         QueueBounds newQueue = new QueueBounds(updates, bytes);
         return with(
-                reserveBytes, mapSize, newQueue, maxHintBytes, memtableBytes, maxPrunableEntries);
+                reserveBytes,
+                initialMapBytes,
+                newQueue,
+                maxHintBytes,
+                memtableBytes,
+                maxPrunableEntries);
     }
 
     public StorageSettings withMaxHintBytes(long bytes) {
-        return with(reserveBytes, mapSize, queue, bytes, memtableBytes, maxPrunableEntries);
+        return with(reserveBytes, initialMapBytes, queue, bytes, memtableBytes, maxPrunableEntries);
     }
 
     public StorageSettings withMemtableBytes(long bytes) {
-        return with(reserveBytes, mapSize, queue, maxHintBytes, bytes, maxPrunableEntries);
+        return with(reserveBytes, initialMapBytes, queue, maxHintBytes, bytes, maxPrunableEntries);
     }
 
     public StorageSettings withMaxPrunableEntries(int entries) {
-        return with(reserveBytes, mapSize, queue, maxHintBytes, memtableBytes, entries);
+        return with(reserveBytes, initialMapBytes, queue, maxHintBytes, memtableBytes, entries);
     }
 
     public StorageSettings withRecordsPerLeaf(int records) {
@@ -161,7 +145,7 @@ public record StorageSettings(
                 durability,
                 syncInterval,
                 reserveBytes,
-                mapSize,
+                initialMapBytes,
                 queue,
                 maxHintBytes,
                 memtableBytes,
@@ -176,7 +160,7 @@ public record StorageSettings(
                 durability,
                 syncInterval,
                 reserveBytes,
-                mapSize,
+                initialMapBytes,
                 queue,
                 maxHintBytes,
                 memtableBytes,
@@ -187,7 +171,7 @@ public record StorageSettings(
 
     private StorageSettings with(
             long newReserveBytes,
-            MapSize newMap,
+            long newMapBytes,
             QueueBounds newQueue,
             long newHintBytes,
             long newMemtableBytes,
@@ -197,7 +181,7 @@ public record StorageSettings(
                 durability,
                 syncInterval,
                 newReserveBytes,
-                newMap,
+                newMapBytes,
                 newQueue,
                 newHintBytes,
                 newMemtableBytes,

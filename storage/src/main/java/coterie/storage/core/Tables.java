@@ -172,11 +172,6 @@ public final class Tables {
         return store.usage();
     }
 
-    /** See {@link SortedTables#endBytes}. */
-    long endBytes() {
-        return store.endBytes();
-    }
-
     /** See {@link SortedTables#mapBytes}. */
     long mapBytes() {
         return store.mapBytes();

@@ -193,9 +193,7 @@ public final class Writer {
         if (!canWrite && groupCommit.shrinkLog()) {
             canWrite = hasSpaceFor(bytes);
         }
-        if (canWrite && bytes > deleteBytes) {
-            diskSpace.onWritesFit();
-        }
+
         return new Applier.SpaceAvailable(
                 canWrite,
                 canWrite || (deleteBytes > 0 && diskSpace.makeSpaceForDeletes(deleteBytes)));
@@ -312,7 +310,7 @@ public final class Writer {
                                         : ""));
         failBatch(
                 isBatchExposed
-                        ? new UpdateOutcome.Failed("the disk or LMDB's map is full")
+                        ? new UpdateOutcome.Failed("the disk is full")
                         : new UpdateOutcome.Rejected(Cause.FULL));
         if (isAsync()) {
             // Keep the updates, which are already acknowledged, and retry after the sync interval.
@@ -381,7 +379,7 @@ public final class Writer {
             groupCommit.commitCleanShutdown();
             trees.rejectQueuedTasks(queue);
         } else {
-            stop(new IllegalStateException("the disk or LMDB's map is full"));
+            stop(new IllegalStateException("the disk is full"));
         }
     }
 

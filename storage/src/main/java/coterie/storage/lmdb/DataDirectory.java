@@ -316,8 +316,10 @@ public final class DataDirectory implements AutoCloseable {
     private LmdbShard openShard(
             Path directory, Partitioner partitioner, Mailbox mailbox, StorageSettings shardSettings)
             throws IOException {
+        Files.createDirectories(directory, OwnerOnly.DIRECTORY);
         return LmdbShard.open(
                 directory,
+                new DirectorySpace(directory, shardSettings.reserveBytes()),
                 partitioner,
                 mailbox,
                 shardSettings,

@@ -1,7 +1,6 @@
 package coterie.storage.lmdb;
 
 import coterie.storage.ShardTable;
-import coterie.storage.core.BackupHold;
 import coterie.storage.core.Engine;
 import coterie.storage.core.ShardCopy;
 import coterie.storage.core.ShardSnapshot;
@@ -33,8 +32,6 @@ public final class DirectorySnapshot implements AutoCloseable {
     public enum Abort {
         /** Writes would be rejected, unless they can reuse the pages that the snapshot holds. */
         DISK_FULL,
-        /** The same, because a shard's file has reached the maximum size of its memory map. */
-        MAP_FULL,
         /** A shard has outgrown the memory map that was reserved, and its writes are blocked. */
         MAP_MUST_GROW,
         SHARD_STOPPED
@@ -51,10 +48,7 @@ public final class DirectorySnapshot implements AutoCloseable {
     private final int shardCount;
     private volatile boolean givesWay;
 
-    /** Whether writes are being rejected that would not fit without this snapshot either. */
-    private volatile boolean isFullRegardless;
-
-    private volatile @Nullable Abort lackOfSpace;
+    private volatile boolean isSpaceNeeded;
 
     private DirectorySnapshot(int shardCount) {
         this.shardCount = shardCount;
@@ -159,7 +153,7 @@ public final class DirectorySnapshot implements AutoCloseable {
      * Lets a shard that runs out of space ask for this snapshot to close. The shard's writes wait
      * for that, so the reader must watch {@link #abort}.
      */
-    public synchronized void giveWayToWrites() {
+    public void giveWayToWrites() {
         givesWay = true;
     }
 
@@ -168,35 +162,14 @@ public final class DirectorySnapshot implements AutoCloseable {
         for (Hold hold : holds) {
             // Checked first, because a shard that needs space also waits for its view.
             boolean hasWaiters = hold.view.hasWaiters();
-            Abort lack = lackOfSpace;
-            if (lack != null) {
-                return lack;
+            if (isSpaceNeeded) {
+                return Abort.DISK_FULL;
             }
             if (hasWaiters) {
                 return hold.shard.engine().isStopped() ? Abort.SHARD_STOPPED : Abort.MAP_MUST_GROW;
             }
         }
         return null;
-    }
-
-    /**
-     * Gives way as soon as closing would free what the writes need. If a shard is full before that,
-     * it is full without this snapshot. That decision stands until a write fits again, although
-     * deletes add held pages meanwhile.
-     */
-    private synchronized boolean decideToGiveWay(
-            Hold hold, BackupHold.Limit limit, long requiredBytes, boolean isFull) {
-        if (hold.givesWay() && lackOfSpace == null) {
-            boolean isDisk = limit == BackupHold.Limit.DISK;
-            long heldBytes =
-                    isDisk ? holds.stream().mapToLong(Hold::heldBytes).sum() : hold.heldBytes;
-            if (heldBytes >= requiredBytes) {
-                lackOfSpace = isDisk ? Abort.DISK_FULL : Abort.MAP_FULL;
-            } else if (isFull) {
-                isFullRegardless = true;
-            }
-        }
-        return lackOfSpace != null;
     }
 
     /** The open view of one shard. */
@@ -230,19 +203,17 @@ public final class DirectorySnapshot implements AutoCloseable {
 
         @Override
         public boolean givesWay() {
-            return givesWay && !isFullRegardless;
+            return givesWay;
         }
 
         @Override
-        public void onWritesFit() {
-            isFullRegardless = false;
-        }
-
-        @Override
-        public boolean onOutOfSpace(Limit limit, long requiredBytes, boolean isFull) {
-            if (!decideToGiveWay(this, limit, requiredBytes, isFull)) {
+        public boolean abortIfHolding(long bytes) {
+            if (!givesWay || holds.stream().mapToLong(Hold::heldBytes).sum() < bytes) {
                 return false;
             }
+            isSpaceNeeded = true;
+            // The reader holds this lock until it has closed the snapshot.
+
             view.lock();
             view.unlock();
             return true;

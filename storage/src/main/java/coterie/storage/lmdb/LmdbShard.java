@@ -31,7 +31,7 @@ record LmdbShard(
     private static final Duration FLUSH_POLL_INTERVAL = Duration.ofMillis(5);
 
     /**
-     * Opens the shard in a directory, and starts its threads.
+     * Opens the shard in an existing directory, and starts its threads.
      *
      * @param settings the storage settings, with the hint limit already reduced to this shard's
      *     share
@@ -42,6 +42,7 @@ record LmdbShard(
      */
     static LmdbShard open(
             Path directory,
+            DiskSpace diskSpace,
             Partitioner partitioner,
             Mailbox mailbox,
             StorageSettings settings,
@@ -52,8 +53,7 @@ record LmdbShard(
         String name = directory.getFileName().toString();
         Compaction.deleteLeftovers(directory);
         FileSalvage.cleanUp(directory);
-        StartCounter starts =
-                new StartCounter(Files.createDirectories(directory, OwnerOnly.DIRECTORY));
+        StartCounter starts = new StartCounter(directory);
         int failedStarts = starts.beginStart();
         boolean isSuspect = failedStarts >= StartCounter.MAX_FAILED_STARTS;
         LmdbTables tables;
@@ -68,7 +68,7 @@ record LmdbShard(
         ShardThreads threads =
                 new ShardThreads(directory, mailbox, writerPermits, wallMillis, random, prefetcher);
         try {
-            DiskSpace diskSpace = new DirectorySpace(directory, settings.reserveBytes());
+
             tables.setValidatesWrites(failedStarts > 0);
             Engine engine =
                     Engine.open(

@@ -42,6 +42,9 @@ final class LmdbTables implements SortedTables {
 
     private static final System.Logger LOG = System.getLogger(LmdbTables.class.getName());
 
+    /** Half of the 47-bit address space that Linux gives a process. */
+    private static final long MAX_MAP_BYTES = 1L << 46;
+
     private static final int VIEW_COUNT = Reader.values().length + Prefetcher.THREADS + 2;
 
     /** Each view may pin another commit, while the last one is being replaced. */
@@ -57,7 +60,6 @@ final class LmdbTables implements SortedTables {
 
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(512);
     private final ResidentView residentView;
-    private final long mapMaxBytes;
     private volatile long mapBytes;
     private volatile @Nullable PinnedCommit lastCommit;
 
@@ -85,9 +87,9 @@ final class LmdbTables implements SortedTables {
         void onAbort(String reason);
     }
 
-    private LmdbTables(LmdbFile file, long mapMaxBytes) {
+    private LmdbTables(LmdbFile file) {
         this.file = file;
-        this.mapMaxBytes = mapMaxBytes;
+
         while (views.size() < VIEW_COUNT) {
             int slots =
                     views.size() < Reader.values().length
@@ -110,9 +112,8 @@ final class LmdbTables implements SortedTables {
      * @throws IOException if LMDB cannot open its files
      */
     static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
-        StorageSettings.MapSize map = settings.mapSize();
-        return new LmdbTables(
-                LmdbFile.open(directory, map.initialBytes(), MAX_READERS), map.maxBytes());
+
+        return new LmdbTables(LmdbFile.open(directory, settings.initialMapBytes(), MAX_READERS));
     }
 
     @Override
@@ -294,7 +295,7 @@ final class LmdbTables implements SortedTables {
      */
     synchronized void beginBackup(long bytes) {
         activeBackups++;
-        long targetBytes = Math.min(mapMaxBytes, Long.highestOneBit(endBytes() + bytes) << 1);
+        long targetBytes = Math.min(MAX_MAP_BYTES, Long.highestOneBit(endBytes() + bytes) << 1);
         if (targetBytes > mapBytes && lastCommit != null) {
             growMap(targetBytes);
         }
@@ -434,7 +435,7 @@ final class LmdbTables implements SortedTables {
 
     /** Doubles the memory map, up to its limit. Returns false if it is already at the limit. */
     private boolean growMap() {
-        long newMapBytes = Math.min(2 * mapBytes, mapMaxBytes);
+        long newMapBytes = Math.min(2 * mapBytes, MAX_MAP_BYTES);
         if (newMapBytes <= mapBytes) {
             return false;
         }
@@ -500,11 +501,6 @@ final class LmdbTables implements SortedTables {
     @Override
     public long mapBytes() {
         return mapBytes;
-    }
-
-    @Override
-    public long endBytes() {
-        return lastUsage.endBytes();
     }
 
     @Override

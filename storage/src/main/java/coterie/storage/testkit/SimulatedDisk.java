@@ -342,11 +342,15 @@ public final class SimulatedDisk {
                 new SimulatedDisk().open(shard.settings()).tables());
     }
 
+    public void setCapacity(long bytes) {
+        space.setCapacity(bytes);
+    }
+
     // Backend for the engine
 
     public Engine.Disk open(StorageSettings settings) {
         return new Engine.Disk(
-                new SimulatedTables(this, settings.mapSize().maxBytes()),
+                new SimulatedTables(this),
                 log,
                 space.withReserve(settings.reserveBytes()),
                 false,
@@ -425,15 +429,18 @@ public final class SimulatedDisk {
         }
     }
 
-    void allocate(long growthBytes, long maxBytes) throws IOException {
+    void allocate(long growthBytes) throws IOException {
         long newUsedBytes = usedBytes + growthBytes;
-        boolean fits = newUsedBytes <= endBytes || (!space.isFull() && newUsedBytes <= maxBytes);
+        boolean fits =
+                newUsedBytes <= endBytes
+                        || (!space.isFull() && newUsedBytes - endBytes <= space.usableBytes());
         if (log.isCrashing()
                 || !(fits || growthBytes <= 0 || (space.isFull() && space.usableBytes() > 0))) {
             throw new FullException();
         }
         usedBytes = newUsedBytes;
         endBytes = Math.max(endBytes, newUsedBytes);
+        space.setFileBytes(endBytes);
     }
 
     void store(ShardTable table, byte @Nullable [] key, byte @Nullable [] value) {

@@ -4,12 +4,13 @@ import coterie.storage.core.DiskSpace;
 import java.io.IOException;
 
 /**
- * The free space of a simulated disk, which is either practically unlimited, limited to the
- * reserve, or zero.
+ * The free space of a simulated disk, which is what the tables leave of its capacity. A full disk
+ * has only the reserve, or nothing.
  */
 public final class SimulatedSpace implements DiskSpace {
 
-    private static final long DEFAULT_FREE_BYTES = 1L << 40;
+    private long capacityBytes = 1L << 40;
+    private long fileBytes;
 
     private long reserveBytes;
     private boolean full;
@@ -31,6 +32,14 @@ public final class SimulatedSpace implements DiskSpace {
         return this;
     }
 
+    void setCapacity(long bytes) {
+        capacityBytes = bytes;
+    }
+
+    void setFileBytes(long bytes) {
+        fileBytes = bytes;
+    }
+
     void fill(boolean includingReserve) {
         full = true;
         reserveIsLost = includingReserve;
@@ -48,7 +57,7 @@ public final class SimulatedSpace implements DiskSpace {
     @Override
     public long usableBytes() {
         if (!full) {
-            return DEFAULT_FREE_BYTES;
+            return Math.max(0, capacityBytes - fileBytes - (reserved ? reserveBytes : 0));
         }
         return reserved || reserveIsLost ? 0 : reserveBytes;
     }

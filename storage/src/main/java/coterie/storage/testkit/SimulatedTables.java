@@ -23,11 +23,9 @@ final class SimulatedTables implements SortedTables {
     private static final long ROW_OVERHEAD_BYTES = 16;
 
     private final SimulatedDisk disk;
-    private final long maxBytes;
 
-    SimulatedTables(SimulatedDisk disk, long maxBytes) {
+    SimulatedTables(SimulatedDisk disk) {
         this.disk = disk;
-        this.maxBytes = maxBytes;
     }
 
     @Override
@@ -135,7 +133,7 @@ final class SimulatedTables implements SortedTables {
             writtenBytes += Tables.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
         }
         disk.checkTransactionSize(writtenBytes);
-        disk.allocate(growthBytes, maxBytes);
+        disk.allocate(growthBytes);
         for (Row row : rows) {
             disk.store(row.table(), row.key(), row.value());
         }
@@ -163,13 +161,8 @@ final class SimulatedTables implements SortedTables {
     }
 
     @Override
-    public long endBytes() {
-        return disk.endBytes();
-    }
-
-    @Override
     public long mapBytes() {
-        return maxBytes;
+        return endBytes();
     }
 
     @Override

@@ -70,15 +70,15 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     private SimulatedShard open() {
-        long maxMapBytes = capacityBytes + RESERVE_BYTES + DiskSpaceGuard.HEADROOM_BYTES;
+        // The shard creates its reserve only if that leaves twice the headroom.
+        disk.setCapacity(capacityBytes + RESERVE_BYTES + 2 * DiskSpaceGuard.HEADROOM_BYTES);
         StorageSettings settings =
                 StorageSettings.defaults(1)
                         .withReserveBytes(RESERVE_BYTES)
                         .withQueue(bounds.queuedUpdates(), 64L << 20)
                         .withDurability(durability, Duration.ofSeconds(1))
                         .withMaxHintBytes(bounds.hintBytes())
-                        .withMemtableBytes(memtableBytes)
-                        .withMapSize(1 << 20, maxMapBytes);
+                        .withMemtableBytes(memtableBytes);
         return new SimulatedShard(
                 disk,
                 PARTITIONER,

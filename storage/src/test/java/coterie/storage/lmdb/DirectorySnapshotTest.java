@@ -29,7 +29,10 @@ class DirectorySnapshotTest {
 
     private static final ClusterId CLUSTER = new ClusterId("00000000000000aa");
     private static final NodeId NODE = new NodeId("n1");
-    private static final long MAP_LIMIT = 16L << 20;
+
+    /** A backup may use 16 MiB of it, and leaves the rest to other shards. */
+    private static final long DISK_BYTES = 18L << 20;
+
     private static final UpdateOutcome FULL = new UpdateOutcome.Rejected(UpdateOutcome.Cause.FULL);
 
     /** The backup of a shard with incarnation 7 that was shut down cleanly and had lost no data. */
@@ -57,30 +60,31 @@ class DirectorySnapshotTest {
         return out.toBytes();
     }
 
-    private static LmdbTestStore openWithMapLimit(Path path) throws IOException {
+    private static LmdbTestStore openOnSmallDisk(Path path) throws IOException {
         return new LmdbTestStore(
                 path,
-                StorageSettings.defaults(1).withReserveBytes(0).withMapSize(MAP_LIMIT, MAP_LIMIT),
+                new SmallDisk(path, DISK_BYTES, 0),
+                StorageSettings.defaults(1),
                 new Random(1));
     }
 
     @Test
     void backupGivesWayOnlyWhenWritesWouldBeRejected(@TempDir Path path) throws IOException {
-        try (LmdbTestStore store = openWithMapLimit(path);
+        try (LmdbTestStore store = openOnSmallDisk(path);
                 RunningBackup backup = new RunningBackup(true, store)) {
             overwriteMebibytes(store, 11);
             assertThat(backup.abort()).isNull();
 
             overwriteMebibytes(store, 8);
 
-            assertThat(backup.abort()).isEqualTo(Abort.MAP_FULL);
+            assertThat(backup.abort()).isEqualTo(Abort.DISK_FULL);
         }
     }
 
     @Test
     void preferredBackupRejectsWritesAndTheNextOneUsesItsPages(@TempDir Path path)
             throws IOException {
-        try (LmdbTestStore store = openWithMapLimit(path)) {
+        try (LmdbTestStore store = openOnSmallDisk(path)) {
             try (RunningBackup backup = new RunningBackup(false, store)) {
                 writeUntilFull(store, _ -> "k");
                 assertThat(backup.abort()).isNull();
@@ -91,32 +95,43 @@ class DirectorySnapshotTest {
                 overwriteMebibytes(store, 8);
                 assertThat(backup.abort()).isNull();
                 overwriteMebibytes(store, 8);
-                assertThat(backup.abort()).isEqualTo(Abort.MAP_FULL);
+                assertThat(backup.abort()).isEqualTo(Abort.DISK_FULL);
             }
         }
     }
 
     @Test
-    void backupOfAFullShardIsNotAbortedEvenAfterDeletes(@TempDir Path path) throws IOException {
-        try (LmdbTestStore store = openWithMapLimit(path)) {
+    void backupOfAFullShardGivesWayOnlyOnceDeletesHaveFreedEnough(@TempDir Path path)
+            throws IOException {
+        try (LmdbTestStore store = openOnSmallDisk(path)) {
             writeUntilFull(store, i -> "k" + i);
 
             try (RunningBackup backup = new RunningBackup(true, store)) {
                 for (int i = 0; i < 20; i++) {
                     assertThat(overwrite(store, "new")).isEqualTo(FULL);
-                    assertThat(store.update(LmdbTestStore.key("k" + i), LmdbTestStore.delete()))
+                    assertThat(
+                                    store.update(
+                                            LmdbTestStore.key("absent" + i),
+                                            LmdbTestStore.delete()))
                             .isInstanceOf(UpdateOutcome.Durable.class);
                     store.flush();
                 }
                 assertThat(backup.abort()).isNull();
+
+                for (int i = 0; i < 20; i++) {
+                    assertThat(store.update(LmdbTestStore.key("k" + i), LmdbTestStore.delete()))
+                            .isInstanceOf(UpdateOutcome.Durable.class);
+                }
+                store.flush();
+                overwriteMebibytes(store, 1);
+                assertThat(backup.abort()).isEqualTo(Abort.DISK_FULL);
             }
-            overwriteMebibytes(store, 1);
         }
     }
 
     @Test
     void backupGivesWayAgainOnceWritesFitAfterAShortage(@TempDir Path path) throws IOException {
-        try (LmdbTestStore store = openWithMapLimit(path);
+        try (LmdbTestStore store = openOnSmallDisk(path);
                 RunningBackup backup = new RunningBackup(true, store)) {
             Content tooLarge = new Content("a/b", new byte[4 << 20]);
             assertThat(store.update(LmdbTestStore.key("large"), LmdbTestStore.replace(tooLarge)))
@@ -125,16 +140,16 @@ class DirectorySnapshotTest {
 
             overwriteMebibytes(store, 19);
 
-            assertThat(backup.abort()).isEqualTo(Abort.MAP_FULL);
+            assertThat(backup.abort()).isEqualTo(Abort.DISK_FULL);
         }
     }
 
     @Test
     void evenAPreferredBackupEndsWhenTheMapMustGrow(@TempDir Path path) throws IOException {
-        try (LmdbTestStore store = openWithMapLimit(path);
+        try (LmdbTestStore store = openOnSmallDisk(path);
                 RunningBackup backup = new RunningBackup(false, store)) {
             synchronized (store.shard.tables()) {
-                store.shard.tables().growMap(2 * MAP_LIMIT);
+                store.shard.tables().growMap(2 * store.shard.tables().mapBytes());
             }
 
             assertThat(backup.abort()).isEqualTo(Abort.MAP_MUST_GROW);

@@ -16,6 +16,7 @@ import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
@@ -57,14 +58,15 @@ final class LmdbHarness implements EngineHarness {
     }
 
     private LmdbShard open() {
-        long maxMapBytes = capacityBytes + RESERVE_BYTES + EngineInternals.HEADROOM_BYTES;
+        long diskBytes = capacityBytes + RESERVE_BYTES + EngineInternals.HEADROOM_BYTES;
         try {
             LmdbShard opened =
                     LmdbShard.open(
-                            directory,
+                            Files.createDirectories(directory),
+                            new SmallDisk(directory, diskBytes, RESERVE_BYTES),
                             PARTITIONER,
                             this::post,
-                            settings.withMapSize(1 << 20, maxMapBytes),
+                            settings.withInitialMapBytes(1 << 20),
                             new Semaphore(1),
                             () -> wallMillis,
                             random);

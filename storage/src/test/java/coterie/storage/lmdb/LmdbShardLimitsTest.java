@@ -38,7 +38,7 @@ final class LmdbShardLimitsTest {
     void memoryMapGrowsDuringConcurrentReadsWithoutDataLoss() throws Exception {
         try (LmdbTestStore store =
                 new LmdbTestStore(
-                        directory, SETTINGS.withMapSize(1 << 20, 1 << 30), new Random(1))) {
+                        directory, SETTINGS.withInitialMapBytes(1 << 20), new Random(1))) {
             store.update(LmdbTestStore.key("k0"), LmdbTestStore.put(VALUE_BYTES));
             long incarnation = store.engine.incarnation();
             AtomicBoolean done = new AtomicBoolean();

@@ -9,6 +9,7 @@ import coterie.storage.TableScan;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.core.DiskSpace;
 import coterie.storage.core.Engine;
 import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
@@ -18,6 +19,7 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -44,9 +46,21 @@ final class LmdbTestStore implements AutoCloseable {
 
     LmdbTestStore(Path directory, StorageSettings settings, RandomGenerator random)
             throws IOException {
+        this(
+                directory,
+                new DirectorySpace(
+                        Files.createDirectories(directory, OwnerOnly.DIRECTORY),
+                        settings.reserveBytes()),
+                settings,
+                random);
+    }
+
+    LmdbTestStore(Path directory, DiskSpace disk, StorageSettings settings, RandomGenerator random)
+            throws IOException {
         shard =
                 LmdbShard.open(
                         directory,
+                        disk,
                         PARTITIONER,
                         mailbox::execute,
                         settings,
