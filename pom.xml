@@ -53,6 +53,7 @@
         <commons-text.version>1.14.0</commons-text.version>
         <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
         <errorprone.version>2.50.0</errorprone.version>
+        <hash4j.version>0.31.0</hash4j.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
         <jackson.version>2.21.10</jackson.version>
         <!-- The version that lmdbjava uses, because its native library must match. -->
@@ -309,6 +310,11 @@
                 <groupId>org.yaml</groupId>
                 <artifactId>snakeyaml</artifactId>
                 <version>${snakeyaml.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>com.dynatrace.hash4j</groupId>
+                <artifactId>hash4j</artifactId>
+                <version>${hash4j.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.lmdbjava</groupId>

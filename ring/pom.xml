@@ -12,6 +12,13 @@
     <name>Coterie ring</name>
     <description>The consistent-hash ring: members, partition assignment and preference lists</description>
 
+    <dependencies>
+        <dependency>
+            <groupId>com.dynatrace.hash4j</groupId>
+            <artifactId>hash4j</artifactId>
+        </dependency>
+    </dependencies>
+
     <build>
         <plugins>
             <plugin>

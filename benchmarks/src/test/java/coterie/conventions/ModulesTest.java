@@ -59,11 +59,14 @@ class ModulesTest {
     }
 
     @Test
-    void ringDependsOnlyOnJdk() {
+    void ringDependsOnlyOnJdkAndHash4j() {
         classes()
                 .that(inModule("ring"))
                 .should()
-                .onlyDependOnClassesThat(inModule("ring").or(JDK_AND_JSPECIFY))
+                .onlyDependOnClassesThat(
+                        inModule("ring")
+                                .or(JDK_AND_JSPECIFY)
+                                .or(resideInAPackage("com.dynatrace.hash4j..")))
                 .check(productionClasses);
     }
 

@@ -35,7 +35,7 @@ public record ClusterId(String value) {
                         .distinct()
                         .map(initialMember -> "," + initialMember)
                         .collect(Collectors.joining("", Integer.toString(partitions), ""));
-        long hash = KeyHash.xxh64(text.getBytes(StandardCharsets.US_ASCII), 0, new byte[0]);
+        long hash = KeyHash.xxh64(text.getBytes(StandardCharsets.US_ASCII));
         return new ClusterId(String.format(Locale.ROOT, "%016x", hash));
     }
 

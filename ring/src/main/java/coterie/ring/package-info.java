@@ -5,7 +5,7 @@
  * coterie.ring.Key}, {@link coterie.ring.Partitioner}, {@link coterie.ring.PartitionAssigner}.
  *
  * <p>The package consists of immutable values and pure functions. It is independent of time,
- * threads, messages, storage and failure detection, and imports only the JDK and JSpecify.
+ * threads, messages, storage and failure detection, and imports only the JDK, JSpecify and hash4j.
  */
 @NullMarked
 package coterie.ring;

@@ -2,8 +2,6 @@ package coterie.ring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.ring.property.Gen;
-import coterie.ring.property.Property;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
@@ -53,25 +51,9 @@ class KeyHashTest {
     }
 
     @Test
-    void hashDoesNotDependOnWhereTheInputIsSplit() {
-        Property.forAll(
-                2_000,
-                Gen.bytes(0, 130),
-                bytes -> {
-                    for (int splitIndex = 0; splitIndex <= bytes.length; splitIndex++) {
-                        byte[] prefix = Arrays.copyOf(bytes, splitIndex);
-                        byte[] suffix = Arrays.copyOfRange(bytes, splitIndex, bytes.length);
-                        assertThat(KeyHash.xxh64(prefix, 0, suffix))
-                                .isEqualTo(KeyHash.xxh64(bytes, 0, new byte[0]));
-                    }
-                });
-    }
-
-    @Test
     void hashesBucketZeroByteAndKey() {
         byte[] joined = {'b', 'u', 0, 'k'};
-        assertThat(KeyHash.of(ascii("bu"), ascii("k")))
-                .isEqualTo(KeyHash.xxh64(joined, 0, new byte[0]));
+        assertThat(KeyHash.of(ascii("bu"), ascii("k"))).isEqualTo(KeyHash.xxh64(joined));
     }
 
     private static byte[] sanityBuffer() {
@@ -85,7 +67,7 @@ class KeyHashTest {
     }
 
     private static String xxh64(byte[] bytes) {
-        return String.format(Locale.ROOT, "%016x", KeyHash.xxh64(bytes, 0, new byte[0]));
+        return String.format(Locale.ROOT, "%016x", KeyHash.xxh64(bytes));
     }
 
     private static byte[] ascii(String text) {
