@@ -7,7 +7,7 @@
  * {@link coterie.storage.StoreHint}, {@link coterie.storage.PendingRepair}, {@link
  * coterie.storage.RegisterRowUpdate}, {@link coterie.storage.StorageEngine}. This package is
  * independent of LMDB, files, threads and other nodes. The engine is in {@code core}, and its disk
- * and threads are in {@code lmdb}.
+ * and threads are in {@code lmdb}. Readers of older formats are in {@code migration}.
  */
 @NullMarked
 package coterie.storage;

@@ -3,11 +3,11 @@ package coterie.storage.codec;
 import coterie.ring.Key;
 import coterie.storage.Hint;
 import coterie.storage.StoredRecord;
+import coterie.storage.binary.ChecksumFrame;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 
 /**
  * Encodes and decodes a hint, in format 1, and its row in the index that orders hints by age.
@@ -26,8 +26,6 @@ public final class HintCodec {
 
     public static final int FORMAT = 1;
 
-    private static final int CHECKSUM_OFFSET = 1;
-    private static final int CHECKSUMMED_START = CHECKSUM_OFFSET + Integer.BYTES;
     private static final int HEADER_BYTES = 1 + 2 * Long.BYTES;
     private static final int COUNTS_TOWARDS_QUORUM_FLAG = 1;
 
@@ -42,20 +40,13 @@ public final class HintCodec {
      */
     public record OrderIndexRow(long createdAtMillis, long accountedBytes, Key key) {}
 
-    /** Writes the hint into an empty output. */
     public static void encode(Output out, Hint hint) {
-        if (out.size() != 0) {
-            throw new IllegalArgumentException("the output is not empty");
-        }
-        out.u8(FORMAT);
-        out.u32(0);
+        int frame = ChecksumFrame.begin(out, FORMAT);
         out.varint(HEADER_BYTES);
         out.u8(hint.countsTowardsQuorum() ? COUNTS_TOWARDS_QUORUM_FLAG : 0);
         out.u64(hint.createdAtMillis());
         out.u64(hint.order());
-        CRC32C checksum = new CRC32C();
-        checksum.update(out.array(), CHECKSUMMED_START, out.size() - CHECKSUMMED_START);
-        out.setU32(CHECKSUM_OFFSET, (int) checksum.getValue());
+        ChecksumFrame.end(out, frame);
         RecordCodec.encode(out, hint.record());
     }
 
@@ -68,26 +59,15 @@ public final class HintCodec {
      */
     public static Hint decode(ByteBuffer buffer) throws MalformedException {
         Input in = new Input(buffer);
-        int format = in.u8();
-        if (format != FORMAT) {
-            throw new MalformedException("hint has unknown format " + format);
-        }
-        int expectedChecksum = in.u32();
-        int headerBytes = in.count(1);
-        int recordBytes = in.remaining() - headerBytes;
-        int start = buffer.position();
-        int headerEnd = buffer.limit() - recordBytes;
-        CRC32C checksum = new CRC32C();
-        checksum.update(
-                buffer.slice(start + CHECKSUMMED_START, headerEnd - start - CHECKSUMMED_START));
-        if ((int) checksum.getValue() != expectedChecksum) {
-            throw new MalformedException("hint has a wrong checksum");
-        }
-        int flags = in.u8();
-        long createdAtMillis = in.u64();
-        long order = in.u64();
-        in.skip(in.remaining() - recordBytes);
-        StoredRecord record = RecordCodec.decode(buffer.slice(headerEnd, recordBytes));
+        in.skip(ChecksumFrame.HEADER_BYTES);
+        in.skip(in.count(1));
+        ByteBuffer frame = buffer.slice(buffer.position(), buffer.remaining() - in.remaining());
+        Input header = ChecksumFrame.open(frame, FORMAT, "hint");
+        int _ = header.count(1);
+        int flags = header.u8();
+        long createdAtMillis = header.u64();
+        long order = header.u64();
+        StoredRecord record = RecordCodec.decode(in.slice(in.remaining()));
         if (order < 1) {
             throw new MalformedException("hint order number must be positive, but is " + order);
         }

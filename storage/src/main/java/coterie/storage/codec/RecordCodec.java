@@ -1,6 +1,7 @@
 package coterie.storage.codec;
 
 import coterie.storage.StoredRecord;
+import coterie.storage.binary.ChecksumFrame;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -9,7 +10,6 @@ import coterie.storage.version.Dot;
 import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.util.function.Predicate;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,17 +29,13 @@ public final class RecordCodec {
 
     public static final int FORMAT = 1;
 
-    private static final int CHECKSUM_OFFSET = 1;
-    private static final int CHECKSUMMED_START = CHECKSUM_OFFSET + Integer.BYTES;
     private static final int VERIFIED = 1;
     private static final int HAS_ACTOR = 2;
 
     private RecordCodec() {}
 
     public static void encode(Output out, StoredRecord record) {
-        int start = out.size();
-        out.u8(FORMAT);
-        out.u32(0);
+        int frame = ChecksumFrame.begin(out, FORMAT);
         Actor actor = record.actor();
         out.varint(actor == null ? 2 : 2 + Long.BYTES + varintBytes(actor.firstCounter()));
         out.u8((record.verified() ? VERIFIED : 0) | (actor == null ? 0 : HAS_ACTOR));
@@ -49,10 +45,7 @@ public final class RecordCodec {
             out.varint(actor.firstCounter());
         }
         VersionCodec.encode(out, record.siblings());
-        CRC32C checksum = new CRC32C();
-        int from = start + CHECKSUMMED_START;
-        checksum.update(out.array(), from, out.size() - from);
-        out.setU32(start + CHECKSUM_OFFSET, (int) checksum.getValue());
+        ChecksumFrame.end(out, frame);
     }
 
     private static int varintBytes(long value) {
@@ -77,15 +70,7 @@ public final class RecordCodec {
      */
     public static StoredRecord decode(ByteBuffer buffer, Predicate<Dot> isReplaced)
             throws MalformedException {
-        Input in = new Input(buffer);
-        int format = in.u8();
-        if (format != FORMAT) {
-            throw new MalformedException("record has unknown format " + format);
-        }
-        int expectedChecksum = in.u32();
-        if (checksum(buffer) != expectedChecksum) {
-            throw new MalformedException("record has a wrong checksum");
-        }
+        Input in = ChecksumFrame.open(buffer, FORMAT, "record");
         int headerBytes = in.count(1);
         int bodyBytes = in.remaining() - headerBytes;
         int flags = in.u8();
@@ -104,15 +89,6 @@ public final class RecordCodec {
                             + ")");
         }
         return new StoredRecord(siblings, replicaCount, actor, (flags & VERIFIED) != 0);
-    }
-
-    /** Checksums the bytes after the checksum field, without allocating a slice of the buffer. */
-    private static int checksum(ByteBuffer buffer) {
-        int start = buffer.position();
-        CRC32C checksum = new CRC32C();
-        checksum.update(buffer.position(start + CHECKSUMMED_START));
-        buffer.position(start);
-        return (int) checksum.getValue();
     }
 
     private static @Nullable Actor decodeActor(Input header) throws MalformedException {

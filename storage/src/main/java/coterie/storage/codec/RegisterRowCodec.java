@@ -1,9 +1,10 @@
 package coterie.storage.codec;
 
+import coterie.storage.binary.ChecksumFrame;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 
 /**
  * Encodes and decodes a checksummed value, such as a row of the register table, in format 1.
@@ -18,18 +19,14 @@ public final class RegisterRowCodec {
 
     public static final int FORMAT = 1;
 
-    private static final int HEADER_BYTES = 1 + Integer.BYTES;
-
     private RegisterRowCodec() {}
 
     public static byte[] encode(byte[] content) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(content);
-        return ByteBuffer.allocate(HEADER_BYTES + content.length)
-                .put((byte) FORMAT)
-                .putInt((int) checksum.getValue())
-                .put(content)
-                .array();
+        Output out = new Output(ChecksumFrame.HEADER_BYTES + content.length);
+        int frame = ChecksumFrame.begin(out, FORMAT);
+        out.bytes(content);
+        ChecksumFrame.end(out, frame);
+        return out.array();
     }
 
     /**
@@ -39,18 +36,7 @@ public final class RegisterRowCodec {
      * @throws MalformedException if the checksum is wrong or the format is unknown
      */
     public static byte[] decode(ByteBuffer buffer) throws MalformedException {
-        Input in = new Input(buffer);
-        int format = in.u8();
-        if (format != FORMAT) {
-            throw new MalformedException("row has unknown format " + format);
-        }
-        int expectedChecksum = in.u32();
-        byte[] content = in.bytes(in.remaining());
-        CRC32C checksum = new CRC32C();
-        checksum.update(content);
-        if ((int) checksum.getValue() != expectedChecksum) {
-            throw new MalformedException("row has a wrong checksum");
-        }
-        return content;
+        Input in = ChecksumFrame.open(buffer, FORMAT, "row");
+        return in.bytes(in.remaining());
     }
 }

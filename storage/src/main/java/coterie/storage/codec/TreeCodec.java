@@ -1,6 +1,7 @@
 package coterie.storage.codec;
 
 import coterie.storage.StoredRecord;
+import coterie.storage.binary.ChecksumFrame;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -12,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /**
  * Encodes and decodes a partition's saved Merkle trees, in format 1. There is one tree for each
@@ -33,8 +33,6 @@ public final class TreeCodec {
 
     public static final int FORMAT = 1;
 
-    private static final int CHECKSUM_OFFSET = 1;
-    private static final int CHECKSUMMED_START = CHECKSUM_OFFSET + Integer.BYTES;
     private static final int MIN_RUN_BYTES = 2;
     private static final int MIN_LEAF_BYTES = 2 + 2 * Long.BYTES;
 
@@ -47,18 +45,11 @@ public final class TreeCodec {
      */
     public record TreesAtCommit(long commit, TreeSnapshot image) {}
 
-    /** Writes the trees into an empty output. */
     public static void encode(Output out, TreesAtCommit trees) {
-        if (out.size() != 0) {
-            throw new IllegalArgumentException("the output is not empty");
-        }
-        out.u8(FORMAT);
-        out.u32(0);
+        int frame = ChecksumFrame.begin(out, FORMAT);
         out.u64(trees.commit());
         encodeSnapshot(out, trees.image());
-        CRC32C checksum = new CRC32C();
-        checksum.update(out.array(), CHECKSUMMED_START, out.size() - CHECKSUMMED_START);
-        out.setU32(CHECKSUM_OFFSET, (int) checksum.getValue());
+        ChecksumFrame.end(out, frame);
     }
 
     static void encodeSnapshot(Output out, TreeSnapshot image) {
@@ -95,20 +86,7 @@ public final class TreeCodec {
      *     are invalid
      */
     public static TreesAtCommit decode(ByteBuffer buffer) throws MalformedException {
-        Input in = new Input(buffer);
-        int format = in.u8();
-        if (format != FORMAT) {
-            throw new MalformedException("saved Merkle trees have unknown format " + format);
-        }
-        int expectedChecksum = in.u32();
-        CRC32C checksum = new CRC32C();
-        checksum.update(
-                buffer.slice(
-                        buffer.position() + CHECKSUMMED_START,
-                        buffer.remaining() - CHECKSUMMED_START));
-        if ((int) checksum.getValue() != expectedChecksum) {
-            throw new MalformedException("saved Merkle trees have a wrong checksum");
-        }
+        Input in = ChecksumFrame.open(buffer, FORMAT, "a row of saved Merkle trees");
         long commit = in.u64();
         TreeSnapshot image = decodeSnapshot(in);
         if (in.remaining() > 0) {
