@@ -87,18 +87,23 @@ final class DiskSpaceGuard {
         }
         return backup.givesWay()
                 ? missingBytes(shareBytes(bytes, 1), bytes) > 0
-                : missingBytes(shareBytes(bytes, backup.shardCount()), bytes)
-                                + rows * PINNED_BYTES_PER_ROW
-                        > 0;
+                : !fitsIntoShare(backup, bytes, rows);
+    }
+
+    private boolean fitsIntoShare(BackupHold backup, long bytes, long rows) {
+        long growthBytes = shareBytes(bytes, backup.shardCount());
+        return missingBytes(growthBytes, bytes) + rows * PINNED_BYTES_PER_ROW <= 0;
     }
 
     /**
      * Lets a running backup give way if no space is left, and returns how many bytes the next chunk
      * of a flush may store without taking the space of other shards.
      */
-    long makeSpaceForChunk(long unflushedBytes) {
+    long makeSpaceForChunk(long unflushedBytes, long unflushedRows) {
         BackupHold backup = tables.backupHold();
-        if (backup == null || !backup.givesWay()) {
+        if (backup == null
+                || !backup.givesWay()
+                || fitsIntoShare(backup, unflushedBytes, unflushedRows)) {
             return Long.MAX_VALUE;
         }
         abortBackupIfNeeded(0);

@@ -298,7 +298,9 @@ public final class Flusher {
         MemtableFlush flush = currentFlush;
         if (flush != null) {
             double minProgress = isAwaited ? 1 : FLUSH_TO_FILL_RATE_RATIO * trigger.fillRatio();
-            long maxBytes = diskSpace.makeSpaceForChunk(buffers.unflushedDiskBytes());
+            long maxBytes =
+                    diskSpace.makeSpaceForChunk(
+                            buffers.unflushedDiskBytes(), buffers.unflushedRows());
             runningCommit = runtime.startCommit(() -> flush.storeNextChunk(minProgress, maxBytes));
         }
     }

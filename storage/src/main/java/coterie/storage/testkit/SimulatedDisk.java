@@ -64,7 +64,7 @@ public final class SimulatedDisk {
      */
     private final Set<RowId> rowsWithRepeatedValue = new HashSet<>();
 
-    private final SimulatedSpace space = new SimulatedSpace();
+    private final SimulatedSpace space = new SimulatedSpace(this::endBytes);
     private final SimulatedDevice device = new SimulatedDevice();
     private final SimulatedLog log = new SimulatedLog(space, device, this::onLogged);
     private final Deque<UndoEntry> undoLog = new ArrayDeque<>();
@@ -440,7 +440,6 @@ public final class SimulatedDisk {
         }
         usedBytes = newUsedBytes;
         endBytes = Math.max(endBytes, newUsedBytes);
-        space.setFileBytes(endBytes);
     }
 
     void store(ShardTable table, byte @Nullable [] key, byte @Nullable [] value) {

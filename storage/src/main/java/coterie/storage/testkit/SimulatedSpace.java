@@ -2,6 +2,7 @@ package coterie.storage.testkit;
 
 import coterie.storage.core.DiskSpace;
 import java.io.IOException;
+import java.util.function.LongSupplier;
 
 /**
  * The free space of a simulated disk, which is what the tables leave of its capacity. A full disk
@@ -9,8 +10,8 @@ import java.io.IOException;
  */
 public final class SimulatedSpace implements DiskSpace {
 
+    private final LongSupplier fileBytes;
     private long capacityBytes = 1L << 40;
-    private long fileBytes;
 
     private long reserveBytes;
     private boolean full;
@@ -26,6 +27,10 @@ public final class SimulatedSpace implements DiskSpace {
         }
     }
 
+    SimulatedSpace(LongSupplier fileBytes) {
+        this.fileBytes = fileBytes;
+    }
+
     /** Sets the reserve's size, and returns this object. */
     SimulatedSpace withReserve(long bytes) {
         reserveBytes = bytes;
@@ -34,10 +39,6 @@ public final class SimulatedSpace implements DiskSpace {
 
     void setCapacity(long bytes) {
         capacityBytes = bytes;
-    }
-
-    void setFileBytes(long bytes) {
-        fileBytes = bytes;
     }
 
     void fill(boolean includingReserve) {
@@ -57,7 +58,8 @@ public final class SimulatedSpace implements DiskSpace {
     @Override
     public long usableBytes() {
         if (!full) {
-            return Math.max(0, capacityBytes - fileBytes - (reserved ? reserveBytes : 0));
+            return Math.max(
+                    0, capacityBytes - fileBytes.getAsLong() - (reserved ? reserveBytes : 0));
         }
         return reserved || reserveIsLost ? 0 : reserveBytes;
     }
