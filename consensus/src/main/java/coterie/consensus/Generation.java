@@ -36,10 +36,6 @@ public record Generation(long number, long salt) implements Comparable<Generatio
         return new Generation(Math.addExact(number, 1), newSalt);
     }
 
-    public boolean isBefore(Generation other) {
-        return compareTo(other) < 0;
-    }
-
     @Override
     public int compareTo(Generation other) {
         return ORDER.compare(this, other);

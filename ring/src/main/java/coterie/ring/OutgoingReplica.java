@@ -42,12 +42,4 @@ public record OutgoingReplica(
         }
         return nodes;
     }
-
-    /**
-     * Returns the largest replica count (N) of the records that the node must drop. A record is
-     * stored on the first N nodes of the list, so the node keeps records with a larger N.
-     */
-    public int maxDroppedReplicaCount() {
-        return position;
-    }
 }

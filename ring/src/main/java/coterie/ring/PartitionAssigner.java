@@ -18,8 +18,9 @@ import java.util.List;
  *   <li><b>Movement.</b> Balance alone requires a minimum number of moves. If the spacing rule
  *       cannot be met, a change exceeds that minimum by at most {@link
  *       #extraMovesToReduceCrowding}. If the rule is easy to meet, a change exceeds the minimum by
- *       at most {@link #extraMovesForSpacing}. If the rule can barely be met (a zone must own
- *       nearly every third partition), the change moves as many partitions as necessary.
+ *       at most an eighth, plus 24, plus 2 for each window that was crowded before. If the rule can
+ *       barely be met (a zone must own nearly every third partition), the change moves as many
+ *       partitions as necessary.
  * </ul>
  *
  * <p>A change first meets the quotas with the fewest moves. It then fixes spacing violations
@@ -81,20 +82,6 @@ final class PartitionAssigner {
      */
     static int extraMovesToReduceCrowding(int minMoves) {
         return 2 + minMoves / 8;
-    }
-
-    /**
-     * Returns the maximum number of extra moves that a change makes to meet the spacing rule. The
-     * bound applies if there are at least 2 × {@link #SPACING} zones, and none owns more than 60%
-     * of the partitions that the rule allows a zone. If zones cannot be spaced, the same condition
-     * applies to owners.
-     *
-     * @param minMoves the number of moves that balance requires
-     * @param crowdedWindows the number of windows of {@link #SPACING} consecutive partitions that
-     *     violate the rule under the previous owners and the current zones
-     */
-    static int extraMovesForSpacing(int minMoves, int crowdedWindows) {
-        return 24 + minMoves / 8 + 2 * crowdedWindows;
     }
 
     private List<NodeId> owners() {

@@ -1,9 +1,6 @@
 package coterie.ring;
 
-import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,29 +52,6 @@ public final class PreferenceList {
 
     public boolean isPrimary(NodeId node) {
         return primaries.contains(node);
-    }
-
-    /**
-     * Returns up to N distinct nodes to contact for a sloppy quorum. Each unreachable primary is
-     * replaced by the next reachable fallback, or is omitted if no fallback remains.
-     */
-    public List<Target> targets(Predicate<NodeId> reachable) {
-        List<Target> targets = new ArrayList<>(primaries.size());
-        Iterator<NodeId> unusedFallbacks = fallbacks.iterator();
-        for (NodeId primary : primaries) {
-            if (reachable.test(primary)) {
-                targets.add(new Target(primary, null));
-                continue;
-            }
-            while (unusedFallbacks.hasNext()) {
-                NodeId fallback = unusedFallbacks.next();
-                if (reachable.test(fallback)) {
-                    targets.add(new Target(fallback, primary));
-                    break;
-                }
-            }
-        }
-        return List.copyOf(targets);
     }
 
     @Override

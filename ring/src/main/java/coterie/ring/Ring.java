@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * node of the cluster.
  *
  * <p>A key's hash selects one of the equal partitions ({@link #partitioner}). Each partition has
- * one {@link #owner}, chosen by {@link PartitionAssigner}. A key is stored on the first N nodes of
- * its partition's {@link #preferenceList}. Each membership change creates a new ring with the next
+ * one owner, chosen by {@link PartitionAssigner}. A key is stored on the first N nodes of its
+ * partition's {@link #preferenceList}. Each membership change creates a new ring with the next
  * {@link #epoch}.
  *
  * <p>Each region assigns the partitions to its own members, and so has a <em>local</em> preference
@@ -253,26 +253,6 @@ public final class Ring {
             }
         }
         return Optional.empty();
-    }
-
-    /**
-     * Returns the member that owns the partition in the oldest region.
-     *
-     * @throws IndexOutOfBoundsException if this ring has no such partition
-     */
-    public NodeId owner(PartitionId partition) {
-        return owners().get(partition.value());
-    }
-
-    /**
-     * Returns the node's partitions in ascending order. The list is empty for a standby or a
-     * non-member.
-     */
-    public List<PartitionId> partitionsOwnedBy(NodeId node) {
-        List<NodeId> owners = owners(member(node).map(Member::region).orElse(Member.HOME_REGION));
-        return partitioner.all().stream()
-                .filter(partition -> owners.get(partition.value()).equals(node))
-                .toList();
     }
 
     /**

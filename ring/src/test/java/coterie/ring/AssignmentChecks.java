@@ -89,4 +89,18 @@ final class AssignmentChecks {
         owners.forEach(owner -> counts.merge(owner, 1, Integer::sum));
         return counts;
     }
+
+    /**
+     * Returns the maximum number of extra moves that a change makes to meet the spacing rule. The
+     * bound applies if there are at least 2 × {@link PartitionAssigner#SPACING} zones, and none
+     * owns more than 60% of the partitions that the rule allows a zone. If zones cannot be spaced,
+     * the same condition applies to owners.
+     *
+     * @param minMoves the number of moves that balance requires
+     * @param crowdedWindows the number of windows of {@link PartitionAssigner#SPACING} consecutive
+     *     partitions that violate the rule under the previous owners and the current zones
+     */
+    static int extraMovesForSpacing(int minMoves, int crowdedWindows) {
+        return 24 + minMoves / 8 + 2 * crowdedWindows;
+    }
 }

@@ -239,7 +239,7 @@ class MembershipTest {
                 for (OutgoingReplica outgoing : OutgoingReplica.between(before, after)) {
                     boolean drops =
                             outgoing.previousPosition() < replicaCount
-                                    && replicaCount <= outgoing.maxDroppedReplicaCount();
+                                    && replicaCount <= outgoing.position();
                     if (outgoing.partition().equals(partition) && drops) {
                         assertThat(holders.remove(outgoing.node())).isTrue();
                     }
@@ -259,8 +259,8 @@ class MembershipTest {
                 .containsEntry(id(2), MemberState.LEAVING)
                 .containsEntry(id(9), MemberState.JOINING);
         Membership after = started.advance().advance();
-        assertThat(after.ring().partitionsOwnedBy(id(9)))
-                .isEqualTo(before.ring().partitionsOwnedBy(id(2)));
+        assertThat(Ownership.partitionsOwnedBy(after.ring(), id(9)))
+                .isEqualTo(Ownership.partitionsOwnedBy(before.ring(), id(2)));
         assertThat(after.formerMembers()).containsExactly(id(2));
         assertThat(after.states()).doesNotContainKey(id(2));
     }

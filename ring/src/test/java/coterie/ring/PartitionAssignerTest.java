@@ -45,7 +45,7 @@ class PartitionAssignerTest {
         }
 
         /**
-         * Whether the precondition of {@link PartitionAssigner#extraMovesForSpacing} holds: there
+         * Whether the precondition of {@link AssignmentChecks#extraMovesForSpacing} holds: there
          * are enough zones or owners, and none is large.
          */
         boolean isSpacingEasyToMeet() {
@@ -93,7 +93,7 @@ class PartitionAssignerTest {
                             && change.attainableSpacing() != Quotas.AttainableSpacing.NEITHER) {
                         assertThat(change.extraMoves())
                                 .isLessThanOrEqualTo(
-                                        PartitionAssigner.extraMovesForSpacing(
+                                        AssignmentChecks.extraMovesForSpacing(
                                                 change.minMoves(),
                                                 change.spacingViolationsBefore()));
                         extraMoves.add(change.extraMoves());

@@ -41,7 +41,7 @@ class RebalancePlanTest {
         RebalancePlan plan = RebalancePlan.between(FOUR_NODE_RING, next, 3);
         assertThat(plan.movedPartitions())
                 .isEqualTo(plan.minMovedPartitions())
-                .isEqualTo(FOUR_NODE_RING.partitionsOwnedBy(n2).size());
+                .isEqualTo(Ownership.partitionsOwnedBy(FOUR_NODE_RING, n2).size());
         assertThat(plan.transfers()).allMatch(transfer -> transfer.from().equals(n2));
     }
 

@@ -44,7 +44,7 @@ class RingSimulationTest {
             assertThat(AssignmentChecks.windowsWithRepeatedZone(members, owners(next))).isZero();
             assertThat(moves)
                     .isLessThanOrEqualTo(
-                            minimum + PartitionAssigner.extraMovesForSpacing(minimum, 0));
+                            minimum + AssignmentChecks.extraMovesForSpacing(minimum, 0));
             ring = next;
         }
     }
@@ -52,7 +52,7 @@ class RingSimulationTest {
     private static void print(String label, Ring ring, int moves, int transfers) {
         int[] owned =
                 ring.members().stream()
-                        .mapToInt(member -> ring.partitionsOwnedBy(member.id()).size())
+                        .mapToInt(member -> Ownership.partitionsOwnedBy(ring, member.id()).size())
                         .toArray();
         System.out.printf(
                 "%-8s %d members own %d to %d of %d partitions; %d changed owner, %d replicas were made%n",
@@ -70,6 +70,6 @@ class RingSimulationTest {
     }
 
     private static List<NodeId> owners(Ring ring) {
-        return ring.partitioner().all().stream().map(ring::owner).toList();
+        return ring.owners();
     }
 }

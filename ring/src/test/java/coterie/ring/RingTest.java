@@ -24,7 +24,7 @@ class RingTest {
 
         assertThat(
                         ring.partitioner().all().stream()
-                                .map(partition -> ring.owner(partition).value())
+                                .map(partition -> Ownership.owner(ring, partition).value())
                                 .collect(Collectors.joining(" ")))
                 .isEqualTo(
                         """
@@ -58,10 +58,10 @@ class RingTest {
         assertThat(ring.members()).isEqualTo(members(3));
         assertThat(ring.member(N1)).contains(Member.of(N1));
         assertThat(ring.member(new NodeId("n9"))).isEmpty();
-        assertThat(ring.partitionsOwnedBy(N1))
-                .allMatch(partition -> ring.owner(partition).equals(N1));
-        assertThat(ring.partitionsOwnedBy(N1)).hasSizeBetween(5, 6).isSorted();
-        assertThat(ring.partitionsOwnedBy(new NodeId("n9"))).isEmpty();
+        assertThat(Ownership.partitionsOwnedBy(ring, N1))
+                .allMatch(partition -> Ownership.owner(ring, partition).equals(N1));
+        assertThat(Ownership.partitionsOwnedBy(ring, N1)).hasSizeBetween(5, 6).isSorted();
+        assertThat(Ownership.partitionsOwnedBy(ring, new NodeId("n9"))).isEmpty();
         assertThat(ring).hasToString("ring 1 of 3 members, 16 partitions");
     }
 
@@ -106,12 +106,13 @@ class RingTest {
                 100,
                 rings(),
                 ring -> {
-                    List<NodeId> owners =
-                            ring.partitioner().all().stream().map(ring::owner).distinct().toList();
+                    List<NodeId> owners = ring.owners().stream().distinct().toList();
                     long zones = owners.stream().map(node -> zone(ring, node)).distinct().count();
                     for (PartitionId partition : ring.partitioner().all()) {
                         PreferenceList list = ring.preferenceList(partition, (int) zones);
-                        assertThat(list.primaries()).first().isEqualTo(ring.owner(partition));
+                        assertThat(list.primaries())
+                                .first()
+                                .isEqualTo(Ownership.owner(ring, partition));
                         assertThat(list.primaries().stream().map(node -> zone(ring, node)))
                                 .doesNotHaveDuplicates();
                         assertThat(list.all().subList(0, owners.size()))
@@ -127,7 +128,8 @@ class RingTest {
             List<NodeId> ringOrder =
                     IntStream.range(0, 64)
                             .mapToObj(step ->
-                                    ring.owner(PartitionId.of((partition.value() + step) % 64)))
+                                    Ownership.owner(
+                                            ring, PartitionId.of((partition.value() + step) % 64)))
                             .distinct()
                             .toList();
             assertThat(ring.preferenceList(partition, 3).all()).isEqualTo(ringOrder);
@@ -140,7 +142,7 @@ class RingTest {
         List<NodeId> nonOwners =
                 ring.members().stream()
                         .map(Member::id)
-                        .filter(node -> ring.partitionsOwnedBy(node).isEmpty())
+                        .filter(node -> Ownership.partitionsOwnedBy(ring, node).isEmpty())
                         .toList();
         assertThat(nonOwners).hasSize(4);
         assertThat(
@@ -166,7 +168,7 @@ class RingTest {
         Ring ring = Ring.initial(members, 64);
 
         assertThat(ring.members()).hasSize(4);
-        assertThat(ring.partitionsOwnedBy(new NodeId("n4"))).isEmpty();
+        assertThat(Ownership.partitionsOwnedBy(ring, new NodeId("n4"))).isEmpty();
         assertThat(ring.preferenceList(PartitionId.of(0), 9).all())
                 .doesNotContain(new NodeId("n4"));
     }

@@ -6,7 +6,6 @@ import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.PreferenceList;
 import coterie.ring.Ring;
-import coterie.ring.Target;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,11 +66,5 @@ public class PreferenceListBenchmark {
     @Benchmark
     public PreferenceList list() {
         return ring.preferenceList(PARTITIONER.of(keys[next++ & (KEYS - 1)]), REPLICA_COUNT);
-    }
-
-    /** Looks up the preference list and selects a request's targets, with all members reachable. */
-    @Benchmark
-    public List<Target> targets() {
-        return list().targets(_ -> true);
     }
 }

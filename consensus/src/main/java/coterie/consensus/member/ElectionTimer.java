@@ -116,11 +116,6 @@ public final class ElectionTimer {
         return nowNanos - electionDueNanos >= delayNanos;
     }
 
-    /** Returns the number of backoffs since the last message from a leader. */
-    int failures() {
-        return failures;
-    }
-
     /** Returns the time of the last leader contact, or this node's start time if there was none. */
     long lastLeaderContactNanos() {
         return lastLeaderContactNanos;

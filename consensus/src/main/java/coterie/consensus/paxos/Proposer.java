@@ -95,18 +95,6 @@ final class Proposer {
         return ballot;
     }
 
-    /**
-     * Returns the time as of which a majority has confirmed the ballot, or null if this node is not
-     * the leader. Also returns null while an earlier leader's entry is being proposed again: that
-     * entry may already have replaced the voters, and the new voters may have chosen further
-     * entries.
-     */
-    @Nullable Long confirmedSinceNanos() {
-        return phase == Phase.LEADING && !hasAdoptedEntry
-                ? leadershipCheck.confirmedAtNanos()
-                : null;
-    }
-
     /** Runs the elections, timeouts, retries and heartbeats that are due. */
     void tick(EffectsBuilder effects) {
         switch (phase) {

@@ -240,13 +240,13 @@ class PaxosNodeTest {
     @Test
     void leaderStepsDownAfterAOneMinutePause() {
         fixture.becomeLeader();
-        assertThat(fixture.proposer().confirmedSinceNanos()).isNotNull();
+        assertThat(fixture.node.isLeading()).isTrue();
         fixture.nowNanos += 60_000 * SingleNodeFixture.NANOS_PER_MILLI;
 
         fixture.clearRecorded().execute(fixture.node.tick(fixture.nowNanos));
 
         assertThat(fixture.node.isLeading()).isFalse();
-        assertThat(fixture.proposer().confirmedSinceNanos()).isNull();
+
         assertThat(fixture.events).contains(LogEvent.MAJORITY_LOST);
     }
 
