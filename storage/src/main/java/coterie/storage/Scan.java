@@ -33,11 +33,6 @@ public record Scan(
         this(partition, null, after, maxRecords, maxBytes);
     }
 
-    /** Whether the key's hash is in the scanned range. */
-    public boolean includes(Key key) {
-        return range == null || range.contains(key.hash());
-    }
-
     /**
      * One record of the partition.
      *

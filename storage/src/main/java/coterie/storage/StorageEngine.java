@@ -179,10 +179,6 @@ public interface StorageEngine {
      */
     void rehash(ShardTable table, Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener);
 
-    default void rehash(Rehash rehash, Consumer<Rehash.@Nullable StepResult> listener) {
-        rehash(ShardTable.RECORDS, rehash, listener);
-    }
-
     /** Whether a disk failure or corruption has stopped the shard. Thread-safe. */
     boolean isStopped();
 

@@ -279,7 +279,7 @@ public abstract class StorageReadContract {
         StoredRecord recreated = probe.store(KEY, write(null, "w"));
         assertThat(recreated.verified()).isFalse();
         Dot dot = recreated.siblings().values().getFirst().dot();
-        assertThat(dot.isFirstOfActor()).isTrue();
+        assertThat(dot.counter()).isEqualTo(dot.actor().firstCounter());
         assertThat(dot.actor()).isNotEqualTo(before.actor());
 
         StoredRecord merged =

@@ -350,12 +350,14 @@ public abstract class StorageTreeContract {
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() ->
                         engine.rehash(
+                                ShardTable.RECORDS,
                                 new Rehash(
                                         PARTITION, new LeafSpan(0, 0, LAST_LEAF + 1), false, 1, 1),
                                 step -> {}))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() ->
                         engine.rehash(
+                                ShardTable.RECORDS,
                                 new Rehash(unknownPartition, new LeafSpan(0, 0, 0), false, 1, 1),
                                 step -> {}))
                 .isInstanceOf(IllegalArgumentException.class);

@@ -59,7 +59,7 @@ final class TreeProbe {
 
     Rehash.StepResult rehash(Rehash rehash) {
         List<Rehash.StepResult> results = new ArrayList<>();
-        harness.engine().rehash(rehash, results::add);
+        harness.engine().rehash(ShardTable.RECORDS, rehash, results::add);
         harness.runUntil(() -> !results.isEmpty());
         return results.getFirst();
     }

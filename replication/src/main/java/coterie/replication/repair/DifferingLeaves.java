@@ -115,7 +115,7 @@ final class DifferingLeaves {
         List<LeafSpan> spans = new ArrayList<>();
         for (int first = differing.nextSetBit(0); first >= 0; ) {
             LeafSpan span = new LeafSpan(splitCount, first, lastLeafOfSpan(first));
-            spans.add(span.withoutSplitsIfPossible());
+            spans.add(span);
             first = differing.nextSetBit(span.last() + 1);
         }
         return spans;

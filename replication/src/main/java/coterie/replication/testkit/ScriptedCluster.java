@@ -310,7 +310,8 @@ public final class ScriptedCluster {
                                 true,
                                 StrongShard::expiryOfRegister,
                                 time.wallMillis(),
-                                new SplittableRandom(time.scheduledCount())));
+                                new SplittableRandom(time.scheduledCount()),
+                                false));
     }
 
     /** Corrupts the node's record of the key, or its register if there is no record. */

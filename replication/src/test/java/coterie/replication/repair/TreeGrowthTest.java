@@ -114,11 +114,11 @@ class TreeGrowthTest {
     }
 
     @Test
-    void peerWithUnsplitTreeReceivesOnlyBackwardCompatibleRequests() {
+    void peerWithUnsplitTreeIsComparedAtItsOwnDepth() {
         storeKeysAndRepair("b", "n1");
         assertThat(root("n1").splits()).isEqualTo(2);
 
-        assertThat(repairKey("n1", 1)).containsExactly(leafOf(1, 0));
+        assertThat(repairKey("n1", 1)).containsExactly(leafOf(1, 0).withSplits(2));
         assertThat(cluster.sentBy("n1", RepairRequest.TreeNode.class))
                 .extracting(RepairRequest.TreeNode::isSplit)
                 .containsOnly(false);

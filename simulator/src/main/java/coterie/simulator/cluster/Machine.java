@@ -424,7 +424,8 @@ final class Machine {
                                             true,
                                             StrongShard::expiryOfRegister,
                                             wallMillis(),
-                                            random));
+                                            random,
+                                            false));
             disks.disk(shard).checkRecovered();
             needsScrub = true;
             cluster.purges().onSalvage();

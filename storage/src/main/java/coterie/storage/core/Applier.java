@@ -126,27 +126,15 @@ final class Applier {
                     case QueuedRepairChange repairChange ->
                             sideTransaction(snapshot)
                                     .apply(repairChange.change(), repairChange.onDurable());
-                    case QueuedCommit pending -> {
-                        boolean hasSpace =
-                                pending.canUseReservedSpace()
-                                        ? space.forDeletes()
-                                        : space.forWrites();
-                        apply(pending, hasSpace, snapshot, applied);
-                    }
+                    case QueuedCommit pending ->
+                            apply(pending, space.allows(pending), snapshot, applied);
                     case UpdateQueue.QueuedIndexStep step -> {
-                        boolean hasSpace =
-                                step.canUseReservedSpace() ? space.forDeletes() : space.forWrites();
-                        applied.add(apply(step, hasSpace, snapshot));
+                        applied.add(apply(step, space.allows(step), snapshot));
                         // The step has announced its own reads instead.
                         snapshot.expect(reads().ofBatch(batch.subList(next, batch.size())));
                     }
-                    case QueuedRegisterUpdate<?> registerUpdate -> {
-                        boolean hasSpace =
-                                registerUpdate.canUseReservedSpace()
-                                        ? space.forDeletes()
-                                        : space.forWrites();
-                        applied.add(apply(registerUpdate, hasSpace, snapshot));
-                    }
+                    case QueuedRegisterUpdate<?> update ->
+                            applied.add(apply(update, space.allows(update), snapshot));
                 }
             }
         }
@@ -161,7 +149,12 @@ final class Applier {
     record AppliedBatch(List<AppliedUpdate> applied, List<Work> remaining) {}
 
     /** Whether there is disk space for writes and for deletes. */
-    record SpaceAvailable(boolean forWrites, boolean forDeletes) {}
+    record SpaceAvailable(boolean forWrites, boolean forDeletes) {
+
+        boolean allows(Work work) {
+            return work.canUseReservedSpace() ? forDeletes : forWrites;
+        }
+    }
 
     private SideTableTransaction sideTransaction(ReadView snapshot) {
         SideTableTransaction transaction = sideTransaction;

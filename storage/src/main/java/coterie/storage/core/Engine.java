@@ -300,7 +300,7 @@ public final class Engine implements StorageEngine {
     private <T> void read(Supplier<@Nullable T> read, Consumer<T> listener) {
         if (!writer.hasFailed()) {
             pointReader.countRead();
-            runtime.read(new EngineRuntime.PointRead<>(read), listener);
+            runtime.read(read, listener);
         }
     }
 
@@ -460,7 +460,7 @@ public final class Engine implements StorageEngine {
                 usage.tombstones(),
                 usage.usedBytes(),
                 Math.max(0, usage.endBytes() - usage.usedBytes()),
-                tables.mapBytes(),
+                disk.tables().mapBytes(),
                 pointReader.reads(),
                 runtime.slowReads(),
                 writer.updates(),
@@ -578,10 +578,6 @@ public final class Engine implements StorageEngine {
 
     Flusher flusher() {
         return flusher;
-    }
-
-    Tables tables() {
-        return tables;
     }
 
     DotSequence dotSequence() {

@@ -85,21 +85,14 @@ public interface EngineRuntime extends Mailbox {
     /**
      * Runs a point read on the mailbox, either immediately or once its pages are in memory.
      *
+     * @param read returns null if it cannot be served, and may throw a {@link WouldBlockException}
      * @param listener not called if the read cannot be served
      */
-    <T> void read(PointRead<T> lookup, Consumer<T> listener);
+    <T> void read(Supplier<@Nullable T> read, Consumer<T> listener);
 
     default SlowReads slowReads() {
         return SlowReads.NONE;
     }
-
-    /**
-     * A point read of one key.
-     *
-     * @param read performs the read, and returns null if it cannot be served. It may throw a {@link
-     *     WouldBlockException}
-     */
-    record PointRead<T>(Supplier<@Nullable T> read) {}
 
     /**
      * Waits for the writer to finish, and then stops all background work.

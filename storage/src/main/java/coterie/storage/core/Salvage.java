@@ -53,28 +53,7 @@ public final class Salvage {
             ToLongFunction<byte[]> registerExpiry,
             long wallMillis,
             RandomGenerator random,
-            boolean keepsOutdatedRows) {
-
-        /** A shard that will run again. */
-        public Shard(
-                Partitioner partitioner,
-                List<PartitionId> partitions,
-                StorageSettings settings,
-                boolean hasChecksums,
-                ToLongFunction<byte[]> registerExpiry,
-                long wallMillis,
-                RandomGenerator random) {
-            this(
-                    partitioner,
-                    partitions,
-                    settings,
-                    hasChecksums,
-                    registerExpiry,
-                    wallMillis,
-                    random,
-                    false);
-        }
-    }
+            boolean keepsOutdatedRows) {}
 
     /**
      * What a salvage has saved and lost.

@@ -11,6 +11,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.merkle.CollectionSegments;
 import coterie.storage.merkle.SegmentScan;
 import coterie.storage.merkle.TreeContribution;
+import coterie.storage.table.RowKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -172,8 +173,7 @@ final class SegmentIndexer {
 
     /** Returns where to continue, which is after the whole bucket if that has no collections. */
     private byte[] examine(ByteBuffer listingKey, List<Key> boundaries) {
-        byte[] row = new byte[listingKey.remaining()];
-        listingKey.get(listingKey.position(), row);
+        byte[] row = RowKeys.copyOf(listingKey);
         try {
             Key key = KeyCodec.decodeListingKey(ByteBuffer.wrap(row));
             if (!Key.hasCollections(key.bucket())) {

@@ -222,21 +222,20 @@ final class ShardTrees {
      * state.
      */
     void commitAtStartup(ShardState state) throws IOException {
-        try {
-            tables.replaceTrees(state, checkpoint(state)::save);
-            onCheckpointSaved();
-        } catch (IOException e) {
-            runtime.logger()
-                    .log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);
-            tables.replaceTrees(state, _ -> {});
-        }
+        commit(state, checkpoint(state)::save);
     }
 
     /** Like {@link #commitAtStartup}, but for the last commit of a clean shutdown. */
     void commitAtShutdown(ShardState state) throws IOException {
         isLastCheckpointSaved = false;
+        commit(state, checkpoint(state)::saveAtShutdown);
+    }
+
+    private void commit(ShardState state, Consumer<SortedTables.Transaction> trees)
+            throws IOException {
         try {
-            tables.replaceTrees(state, checkpoint(state)::saveAtShutdown);
+            tables.replaceTrees(state, trees);
+            onCheckpointSaved();
         } catch (IOException e) {
             runtime.logger()
                     .log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);

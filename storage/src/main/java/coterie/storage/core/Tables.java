@@ -4,6 +4,7 @@ import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
+import coterie.storage.table.RowKeys;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -87,10 +88,7 @@ public final class Tables {
                     ShardTable.TREES,
                     new byte[] {0},
                     (key, value) -> {
-                        byte[] partition = new byte[key.remaining()];
-                        key.get(partition);
-                        ByteBuffer copy = ByteBuffer.allocate(value.remaining());
-                        rows.put(partition, copy.put(value).flip());
+                        rows.put(RowKeys.copyOf(key), ByteBuffer.wrap(RowKeys.copyOf(value)));
                         return true;
                     });
         }
@@ -170,11 +168,6 @@ public final class Tables {
     /** See {@link SortedTables#usage}. */
     TableUsage usage() {
         return store.usage();
-    }
-
-    /** See {@link SortedTables#mapBytes}. */
-    long mapBytes() {
-        return store.mapBytes();
     }
 
     /** Returns the queue of corrupt records that must be removed from the Merkle trees. */

@@ -258,9 +258,7 @@ record TreeCheckpoint(CommitMarker base, int number, long commit, List<Part> par
         Output joined = new Output();
         ByteBuffer row = rows.get(key);
         for (int chunk = 1; row != null; chunk++) {
-            byte[] bytes = new byte[row.remaining()];
-            row.get(row.position(), bytes);
-            joined.bytes(bytes);
+            joined.bytes(RowKeys.copyOf(row));
             row = row.remaining() == CHUNK_BYTES ? rows.get(chunkKey(key, chunk)) : null;
         }
         return ByteBuffer.wrap(joined.array(), 0, joined.size());

@@ -6,6 +6,7 @@ import coterie.storage.core.DiskSpace;
 import coterie.storage.core.SortedTables;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.core.StorageSettings;
+import coterie.storage.table.RowKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -160,8 +161,7 @@ final class Compaction implements LmdbTables.Observer {
             long bytes = 0;
             byte[] startKey = Arrays.copyOf(position.key(), position.key().length + 1);
             for (boolean found = cursor.seek(startKey); found; found = cursor.next()) {
-                byte[] key = new byte[cursor.key().remaining()];
-                cursor.key().get(cursor.key().position(), key);
+                byte[] key = RowKeys.copyOf(cursor.key());
                 bytes += ROW_OVERHEAD_BYTES + key.length + cursor.value().remaining();
                 transaction.append(table, key, cursor.value());
                 if (bytes >= STEP_BYTES) {

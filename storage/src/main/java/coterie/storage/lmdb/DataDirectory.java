@@ -333,13 +333,7 @@ public final class DataDirectory implements AutoCloseable {
      * directory {@code corrupt-shard-K-N}. Blocks; an interrupt or a failure leaves the old file or
      * the complete new one.
      */
-    public Salvage.Result salvage(
-            int shard, Partitioner partitioner, ToLongFunction<byte[]> registerExpiry)
-            throws IOException {
-        return salvage(shard, partitioner, registerExpiry, false, false);
-    }
-
-    private Salvage.Result salvage(
+    Salvage.Result salvage(
             int shard,
             Partitioner partitioner,
             ToLongFunction<byte[]> registerExpiry,
@@ -405,11 +399,6 @@ public final class DataDirectory implements AutoCloseable {
     static long shareOfHeap(long heapBytes, int shards, long maxBytes) {
         long minBytes = Math.min(MIN_MEMTABLE_BYTES, maxBytes);
         return Math.clamp(heapBytes / HEAP_DIVISOR / shards, minBytes, maxBytes);
-    }
-
-    /** The incarnations of the open shards, in the order in which they were opened. */
-    public List<Long> incarnations() {
-        return shards.stream().map(shard -> shard.engine().incarnation()).toList();
     }
 
     /**

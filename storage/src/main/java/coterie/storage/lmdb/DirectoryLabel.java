@@ -147,9 +147,7 @@ record DirectoryLabel(
     private static DirectoryRejectedException corruptionError(
             Path directory, String problem, @Nullable Throwable cause) {
         String message = "is corrupt: its file " + FILE_NAME + " " + problem + REMEDY;
-        return cause == null
-                ? new DirectoryRejectedException(Reason.CORRUPT, directory, message)
-                : new DirectoryRejectedException(Reason.CORRUPT, directory, message, cause);
+        return new DirectoryRejectedException(Reason.CORRUPT, directory, message, cause);
     }
 
     private static String valueOf(List<String> lines, String name) {

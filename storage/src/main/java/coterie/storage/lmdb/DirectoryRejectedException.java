@@ -2,6 +2,7 @@ package coterie.storage.lmdb;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Signals that this node cannot use a data directory. The message tells the operator which
@@ -28,11 +29,11 @@ public final class DirectoryRejectedException extends IOException {
     private final Reason reason;
 
     DirectoryRejectedException(Reason reason, Path directory, String problem) {
-        super("data directory " + directory + " " + problem);
-        this.reason = reason;
+        this(reason, directory, problem, null);
     }
 
-    DirectoryRejectedException(Reason reason, Path directory, String problem, Throwable cause) {
+    DirectoryRejectedException(
+            Reason reason, Path directory, String problem, @Nullable Throwable cause) {
         super("data directory " + directory + " " + problem, cause);
         this.reason = reason;
     }

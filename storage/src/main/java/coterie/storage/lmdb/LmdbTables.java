@@ -484,20 +484,6 @@ final class LmdbTables implements SortedTables {
         withAllViewsLocked(() -> views.forEach(view -> view.replaceCache(cache)));
     }
 
-    /** Corrupts the last byte of a row. For tests. */
-    synchronized void corruptRow(ShardTable table, byte[] key) {
-        try (Txn<ByteBuffer> transaction = file.env().txnWrite()) {
-            Dbi<ByteBuffer> dbi = file.table(table);
-            ByteBuffer stored = dbi.get(transaction, toKeyBuffer(table, key));
-            byte[] bytes = new byte[stored.remaining()];
-            stored.get(bytes);
-            bytes[bytes.length - 1] ^= 1;
-            dbi.reserve(transaction, toKeyBuffer(table, key), bytes.length).put(bytes);
-            transaction.commit();
-        }
-        showLastCommit();
-    }
-
     @Override
     public long mapBytes() {
         return mapBytes;

@@ -35,7 +35,7 @@ final class MappedMemory {
                             JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT,
                             JAVA_LONG));
 
-    private static final boolean IS_LINUX = System.getProperty("os.name").equals("Linux");
+    static final boolean IS_LINUX = System.getProperty("os.name").equals("Linux");
     private static final int MADV_POPULATE_READ = 22;
     private static final int MADV_WILLNEED = 3;
     private static final int PROT_READ_WRITE = 3;
@@ -77,7 +77,7 @@ final class MappedMemory {
     }
 
     @SuppressWarnings("restricted") // native access is already enabled for LMDB
-    private static MethodHandle function(String name, FunctionDescriptor type) {
+    static MethodHandle function(String name, FunctionDescriptor type) {
         Linker linker = Linker.nativeLinker();
         return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), type);
     }

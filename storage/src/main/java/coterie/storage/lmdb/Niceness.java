@@ -1,10 +1,7 @@
 package coterie.storage.lmdb;
 
 import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.ValueLayout;
-import java.lang.invoke.MethodHandle;
-import java.util.Locale;
 
 /**
  * Lowers a background thread's priority with nice(2), in favour of threads that serve clients.
@@ -22,22 +19,13 @@ final class Niceness {
     private Niceness() {}
 
     /** Lowers the calling thread's priority permanently. A failure is ignored. */
-    @SuppressWarnings("restricted") // native access is already enabled for LMDB
     static void lowerThreadPriority() {
-        if (!System.getProperty("os.name").toLowerCase(Locale.ROOT).contains("linux")) {
+        if (!MappedMemory.IS_LINUX) {
             return;
         }
-        Linker linker = Linker.nativeLinker();
-        FunctionDescriptor signature = FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT);
-        linker.defaultLookup()
-                .find("nice")
-                .map(function -> linker.downcallHandle(function, signature))
-                .ifPresent(Niceness::call);
-    }
-
-    private static void call(MethodHandle nice) {
         try {
-            nice.invokeExact(BACKGROUND_NICENESS);
+            MappedMemory.function("nice", FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT))
+                    .invokeExact(BACKGROUND_NICENESS);
         } catch (Throwable e) {
             throw new AssertionError("unexpected exception from nice(2)", e);
         }

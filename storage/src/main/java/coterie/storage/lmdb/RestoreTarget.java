@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -92,11 +91,7 @@ public final class RestoreTarget implements AutoCloseable {
         }
         for (Path file : files(path)) {
             if (isWrittenByRestore(String.valueOf(file.getFileName()))) {
-                try (Stream<Path> tree = Files.walk(file)) {
-                    for (Path entry : tree.sorted(Comparator.reverseOrder()).toList()) {
-                        Files.delete(entry);
-                    }
-                }
+                NativeCode.deleteRecursively(file);
             }
         }
     }

@@ -24,6 +24,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -283,8 +284,8 @@ final class ShardThreads implements EngineRuntime {
     }
 
     @Override
-    public <T> void read(PointRead<T> lookup, Consumer<T> listener) {
-        prefetcher.read(lookup.read(), listener);
+    public <T> void read(Supplier<@Nullable T> read, Consumer<T> listener) {
+        prefetcher.read(read, listener);
     }
 
     @Override

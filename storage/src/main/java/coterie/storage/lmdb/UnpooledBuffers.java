@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.table.RowKeys;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -53,9 +54,7 @@ final class UnpooledBuffers extends BufferProxy<ByteBuffer> {
 
     @Override
     protected byte[] getBytes(ByteBuffer buffer) {
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(buffer.position(), bytes);
-        return bytes;
+        return RowKeys.copyOf(buffer);
     }
 
     @Override

@@ -29,13 +29,4 @@ public record LeafSpan(int splits, int first, int last) {
                 ? new LeafSpan(newSplits, first >> bits, last >> bits)
                 : new LeafSpan(newSplits, first << bits, ((last + 1) << bits) - 1);
     }
-
-    /**
-     * Expresses the same hash range in the leaves of an unsplit tree if possible, because version
-     * 0.2.0 does not support splits.
-     */
-    public LeafSpan withoutSplitsIfPossible() {
-        LeafSpan base = withSplits(0);
-        return base.withSplits(splits).equals(this) ? base : this;
-    }
 }

@@ -44,11 +44,6 @@ public record Rehash(
         }
     }
 
-    /** The largest allowed step over a partition's untrusted leaves. */
-    public static Rehash all(PartitionId partition, TreeShape shape) {
-        return new Rehash(partition, shape.allLeaves(), false, MAX_RECORDS, MAX_BYTES);
-    }
-
     /**
      * The result of one step.
      *

@@ -266,8 +266,7 @@ public final class ChangeIndex {
                 prefix,
                 after,
                 (key, _) -> {
-                    keys.add(new byte[key.remaining()]);
-                    key.get(key.position(), keys.getLast());
+                    keys.add(RowKeys.copyOf(key));
                     return keys.size() < limit;
                 });
         return keys;

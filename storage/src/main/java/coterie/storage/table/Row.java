@@ -18,12 +18,7 @@ public record Row(byte @Nullable [] value) {
 
     /** Copies the buffer's remaining bytes, or returns {@link #REMOVED} for null. */
     public static Row copyOf(@Nullable ByteBuffer value) {
-        if (value == null) {
-            return REMOVED;
-        }
-        byte[] bytes = new byte[value.remaining()];
-        value.get(value.position(), bytes);
-        return new Row(bytes);
+        return value == null ? REMOVED : new Row(RowKeys.copyOf(value));
     }
 
     /** Wraps the value for reading, or returns null if the row is removed. */

@@ -56,7 +56,7 @@ public final class RowKeys {
         return out.toBytes();
     }
 
-    /** Copies the key that a cursor returned. */
+    /** Copies the key or the value that a cursor returned. */
     public static byte[] copyOf(ByteBuffer key) {
         byte[] bytes = new byte[key.remaining()];
         key.get(key.position(), bytes);

@@ -6,7 +6,6 @@ import coterie.storage.PendingRepair;
 import coterie.storage.ShardTable;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
-import coterie.storage.binary.Output;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
@@ -175,16 +174,13 @@ public record SideTableSummary(
      */
     private static long findOldestHintMillis(
             NodeId target, Map<NodeId, byte[]> oldestHintKeys, Rows rows) {
-        Output from = new Output();
-        KeyCodec.encodeTarget(from, target);
+
         long[] sinceMillis = {0};
         rows.walk(
                 ShardTable.HINT_ORDER,
-                oldestHintKeys.getOrDefault(target, from.toBytes()),
+                oldestHintKeys.getOrDefault(target, RowKeys.hintTargetPrefix(target)),
                 (key, value) -> {
-                    byte[] oldestKey = new byte[key.remaining()];
-                    key.get(key.position(), oldestKey);
-                    oldestHintKeys.put(target, oldestKey);
+                    oldestHintKeys.put(target, RowKeys.copyOf(key));
                     try {
                         sinceMillis[0] = new Input(value).u64();
                     } catch (MalformedException e) {

@@ -13,6 +13,7 @@ import java.util.ResourceBundle;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -349,8 +350,8 @@ public final class SimulatedShard implements EngineRuntime {
     }
 
     @Override
-    public <T> void read(PointRead<T> lookup, Consumer<T> listener) {
-        T result = crashed ? null : lookup.read().get();
+    public <T> void read(Supplier<@Nullable T> read, Consumer<T> listener) {
+        T result = crashed ? null : read.get();
         if (result != null) {
             listener.accept(result);
         }

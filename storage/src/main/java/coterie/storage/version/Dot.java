@@ -23,10 +23,6 @@ public record Dot(Actor actor, long counter) implements Comparable<Dot> {
         }
     }
 
-    public boolean isFirstOfActor() {
-        return counter == actor.firstCounter();
-    }
-
     /** Orders by actor, then by counter. */
     @Override
     public int compareTo(Dot other) {

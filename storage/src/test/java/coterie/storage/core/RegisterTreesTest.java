@@ -145,7 +145,13 @@ final class RegisterTreesTest {
     }
 
     private void rehash() {
-        Rehash all = Rehash.all(PARTITION, new TreeShape(EngineHarness.PARTITIONER));
+        Rehash all =
+                new Rehash(
+                        PARTITION,
+                        new TreeShape(EngineHarness.PARTITIONER).allLeaves(),
+                        false,
+                        Rehash.MAX_RECORDS,
+                        Rehash.MAX_BYTES);
         Rehash.StepResult step =
                 await(listener -> shard.engine().rehash(ShardTable.REGISTERS, all, listener));
         assertThat(step.untrustedLeafCount()).isZero();

@@ -37,7 +37,13 @@ class SingleCopyMarkTest {
         shard.start();
         if (isRehashed) {
             List<Rehash.StepResult> steps = new ArrayList<>();
-            Rehash all = Rehash.all(PARTITIONER.of(KEY), new TreeShape(PARTITIONER));
+            Rehash all =
+                    new Rehash(
+                            PARTITIONER.of(KEY),
+                            new TreeShape(PARTITIONER).allLeaves(),
+                            false,
+                            Rehash.MAX_RECORDS,
+                            Rehash.MAX_BYTES);
             shard.engine().rehash(ShardTable.RECORDS, all, steps::add);
             shard.runUntil(() -> !steps.isEmpty());
         }

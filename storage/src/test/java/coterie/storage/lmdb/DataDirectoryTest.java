@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -231,14 +232,16 @@ final class DataDirectoryTest {
     }
 
     private List<Long> openShardsAndGetIncarnations() throws IOException {
+        List<Long> incarnations = new ArrayList<>();
         try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
             for (int shard = 0; shard < 3; shard++) {
                 Engine engine = directory.openShard(shard, new Partitioner(8), Runnable::run);
+                incarnations.add(engine.incarnation());
                 CompletableFuture<Boolean> closed = new CompletableFuture<>();
                 engine.close(() -> closed.complete(true));
                 closed.join();
             }
-            return directory.incarnations();
+            return incarnations;
         }
     }
 

@@ -14,6 +14,7 @@ import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.Durability;
 import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
+import coterie.storage.table.RowKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -146,7 +147,7 @@ final class LmdbHarness implements EngineHarness {
         flushToLmdb();
         Output out = new Output();
         KeyCodec.encodeRecordKey(out, PARTITIONER.of(key), key);
-        shard.tables().corruptRow(ShardTable.RECORDS, out.toBytes());
+        corruptRow(shard.tables(), ShardTable.RECORDS, out.toBytes());
     }
 
     @Override
@@ -154,7 +155,7 @@ final class LmdbHarness implements EngineHarness {
         flushToLmdb();
         Output out = new Output();
         KeyCodec.encodeHintKey(out, target, key);
-        shard.tables().corruptRow(ShardTable.HINTS, out.toBytes());
+        corruptRow(shard.tables(), ShardTable.HINTS, out.toBytes());
     }
 
     @Override
@@ -162,7 +163,7 @@ final class LmdbHarness implements EngineHarness {
         flushToLmdb();
         Output out = new Output();
         KeyCodec.encodeHintOrderKey(out, target, order);
-        shard.tables().corruptRow(ShardTable.HINT_ORDER, out.toBytes());
+        corruptRow(shard.tables(), ShardTable.HINT_ORDER, out.toBytes());
     }
 
     @Override
@@ -174,7 +175,21 @@ final class LmdbHarness implements EngineHarness {
         } else {
             KeyCodec.encodeRecordKey(out, partition, key);
         }
-        shard.tables().corruptRow(ShardTable.REGISTERS, out.toBytes());
+        corruptRow(shard.tables(), ShardTable.REGISTERS, out.toBytes());
+    }
+
+    /** Flips a bit in the last byte of a row, and leaves its checksum as it was. */
+    static void corruptRow(LmdbTables tables, ShardTable table, byte[] key) {
+        LmdbView view = tables.compactionView();
+        view.open();
+        byte[] row = RowKeys.copyOf(view.get(table, key));
+        view.close();
+        row[row.length - 1] ^= 1;
+        try {
+            tables.write(transaction -> transaction.putOrRemove(table, key, row));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override

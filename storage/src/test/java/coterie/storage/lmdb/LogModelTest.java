@@ -11,6 +11,7 @@ import coterie.storage.MapWrite;
 import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
+import coterie.storage.ShardTable;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.core.EngineInternals;
 import coterie.storage.core.StorageSettings;
@@ -273,7 +274,7 @@ final class LogModelTest {
             CompletableFuture<Rehash.StepResult> step = new CompletableFuture<>();
             do {
                 step = new CompletableFuture<>();
-                store.engine.rehash(rehash, step::complete);
+                store.engine.rehash(ShardTable.RECORDS, rehash, step::complete);
             } while (step.join().untrustedLeafCount() > 0);
             CompletableFuture<TreeView> view = new CompletableFuture<>();
             store.engine.readTreeNode(TreeQuery.root(partition, 1), view::complete);

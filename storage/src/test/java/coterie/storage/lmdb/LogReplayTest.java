@@ -194,7 +194,7 @@ final class LogReplayTest {
     void logIsNotReplayedWithoutTheShardsState() throws IOException {
         writeThreeKeysAndCrash();
         try (LmdbTables tables = LmdbTables.open(shardDirectory(), SETTINGS)) {
-            tables.corruptRow(ShardTable.SHARD, EngineInternals.STATE_KEY);
+            LmdbHarness.corruptRow(tables, ShardTable.SHARD, EngineInternals.STATE_KEY);
         }
         assertThatThrownBy(() -> open(shardDirectory())).isInstanceOf(CorruptShardException.class);
 

@@ -256,7 +256,7 @@ final class SampleDirectory {
 
     /** The shard must have been found corrupt when it was opened. */
     Salvage.Result salvage(int shard) throws IOException {
-        return directory.salvage(shard, PARTITIONER, _ -> Value.NEVER);
+        return directory.salvage(shard, PARTITIONER, _ -> Value.NEVER, false, false);
     }
 
     void kill() throws IOException {

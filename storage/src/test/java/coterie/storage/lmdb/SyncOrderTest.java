@@ -114,7 +114,7 @@ final class SyncOrderTest {
         } finally {
             directory.simulateCrash();
         }
-        assertSteps(() -> directory.salvage(0, new Partitioner(1), _ -> 0))
+        assertSteps(() -> directory.salvage(0, new Partitioner(1), _ -> 0, false, false))
                 .endsWith(
                         "move", // the copy is complete
                         "sync shard-0",

@@ -235,6 +235,5 @@ class RehashTest {
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new Rehash(PARTITION, new LeafSpan(0, 2, 1), false, 1, 1))
                 .isInstanceOf(IllegalArgumentException.class);
-        assertThat(Rehash.all(PARTITION, SHALLOW_SHAPE).maxRecords()).isEqualTo(Rehash.MAX_RECORDS);
     }
 }

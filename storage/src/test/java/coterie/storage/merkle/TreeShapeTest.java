@@ -33,11 +33,6 @@ class TreeShapeTest {
                     HashRange range = shape.range(partitioner.of(hash), converted);
 
                     assertThat(range.contains(hash)).isTrue();
-                    assertThat(
-                                    shape.range(
-                                            partitioner.of(hash),
-                                            converted.withoutSplitsIfPossible()))
-                            .isEqualTo(range);
                 });
     }
 

@@ -68,7 +68,7 @@ class CausalContextTest {
         assertThat(context.singleDots())
                 .isSorted()
                 .doesNotHaveDuplicates()
-                .noneMatch(Dot::isFirstOfActor);
+                .noneMatch(dot -> dot.counter() == dot.actor().firstCounter());
         context.singleDots()
                 .forEach(dot -> assertThat(covers(context.vector(), List.of(), dot)).isFalse());
     }
