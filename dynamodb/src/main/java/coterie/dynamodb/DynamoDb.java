@@ -85,7 +85,7 @@ public final class DynamoDb {
                 request.body().length,
                 () ->
                         Futures.detach(
-                                scope.awaitApiSupport()
+                                Futures.done()
                                         .thenCompose(_ -> run(request, store, scope))
                                         .thenApply(json ->
                                                 new DynamoResponse(

@@ -26,8 +26,8 @@ record LocalNodeServices(Node node) implements NodeServices {
     }
 
     @Override
-    public boolean supports(ClusterVersion version) {
-        return node.metadata().supports(version);
+    public boolean isServing() {
+        return node.metadata().supports(ClusterVersion.V0_9);
     }
 
     @Override
@@ -40,9 +40,8 @@ record LocalNodeServices(Node node) implements NodeServices {
 
     @Override
     public long lossEpoch() {
-        // An older release could not finish the rebuild of a local index.
         Epoch epoch = node.metadata().strong().lossAcceptedAt();
-        return epoch != null && supports(ClusterVersion.V0_5) ? epoch.value() : 0;
+        return epoch == null ? 0 : epoch.value();
     }
 
     @Override

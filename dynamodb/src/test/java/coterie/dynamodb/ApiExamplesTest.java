@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.DynamoJson;
-import coterie.replication.membership.metadata.ClusterVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +36,6 @@ class ApiExamplesTest {
             switch (words[0].startsWith("/") ? "/" : words[0]) {
                 case "", "#" -> {}
                 case "node" -> node = Integer.parseInt(words[1]);
-                case "version" -> cluster.version = ClusterVersion.valueOf(words[1]);
                 case "wait" -> cluster.time.advanceMillis(1_000 * Long.parseLong(words[1]));
                 case "lacks" -> assertThat(response.findValues(words[1])).as(location).isEmpty();
                 case "=" -> assertThat(response).as(location).isEqualTo(Requests.json(words[1]));

@@ -11,7 +11,6 @@ import coterie.dynamodb.store.Offloading;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
 import coterie.replication.api.StrongKeys;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Grant.Role;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.testkit.FakeEnvironment;
@@ -40,7 +39,7 @@ final class FakeDynamoCluster {
     final VirtualTime time = new VirtualTime();
     final ScriptedStrongKeys keys = new ScriptedStrongKeys(time);
     BiPredicate<Role, String> isAllowed = (_, _) -> true;
-    ClusterVersion version = ClusterVersion.LATEST;
+    boolean isServing = true;
     Consumer<Runnable> auditRecordWriter = Runnable::run;
 
     /** The errors of the items that batches have reported as unprocessed. */
@@ -106,8 +105,8 @@ final class FakeDynamoCluster {
         }
 
         @Override
-        public boolean supports(ClusterVersion version) {
-            return cluster.version.isAtLeast(version);
+        public boolean isServing() {
+            return cluster.isServing;
         }
 
         @Override

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Grant.Role;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -309,13 +308,6 @@ class LimitsTest {
                                 .as(operation)
                                 .isEqualTo("AccessDeniedException"));
         assertThat(cluster.readAllPages("Scan", json("{TableName:'tbl'}"))).isEmpty();
-    }
-
-    @Test
-    void requestsAreRejectedUntilTheClusterUpgradeIsFinalized() {
-        cluster.version = ClusterVersion.V0_2;
-        assertThat(cluster.call("CreateTable", Requests.table("early")).toString())
-                .contains("InternalServerError", "upgrade.hold", "\"upgradePending\":true");
     }
 
     /**

@@ -2,19 +2,21 @@ package coterie.dynamodb;
 
 import static coterie.dynamodb.Requests.json;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.dynamodb.table.Table;
 import coterie.dynamodb.table.TableChanges;
 import coterie.dynamodb.value.DynamoJson;
-import coterie.replication.membership.metadata.ClusterVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -168,25 +170,16 @@ class MultiAttributeIndexTest {
     }
 
     @Test
-    void multiAttributeIndexIsRejectedUntilTheClusterUpgradeIsFinalized() {
-        cluster.version = ClusterVersion.V0_3;
-        assertThat(addIndex("AB").toString()).contains("several attributes", "upgrade.hold");
-        assertThat(addIndex("Axy").toString()).contains("several attributes", "upgrade.hold");
-        assertThat(Requests.errorName(addIndex("Ax"))).isEmpty();
-    }
+    void descriptionsOfFormats1And2AreReadAndOthersRejected() {
+        Table table =
+                TableChanges.create("tbl", Requests.table("tbl", "g"), 0, new SplittableRandom(1));
+        ObjectNode stored = DynamoJson.parse(table.encode());
+        IntFunction<Table> decode =
+                format -> Table.decode(DynamoJson.bytes(stored.put("Format", format)));
 
-    @Test
-    void onlyTableWithMultiAttributeIndexUsesFormat2() {
-        ObjectNode request = Requests.table("tbl", "g");
-        assertThat(storedFormat(request)).isEqualTo(1);
-        request.withArray("/GlobalSecondaryIndexes/0/KeySchema").add(request.at("/KeySchema/0"));
-        assertThat(storedFormat(request)).isEqualTo(2);
-    }
-
-    private static int storedFormat(JsonNode request) {
-        return DynamoJson.parse(
-                        TableChanges.create("tbl", request, 0, new SplittableRandom(1)).encode())
-                .path("Format")
-                .asInt();
+        assertThat(stored.path("Format").asInt()).isEqualTo(2);
+        assertThat(decode.apply(1).indexes()).hasSize(1).isEqualTo(table.indexes());
+        assertThat(decode.apply(2).indexes()).isEqualTo(table.indexes());
+        assertThatIllegalStateException().isThrownBy(() -> decode.apply(3));
     }
 }

@@ -108,10 +108,9 @@ public record Advice(
      * @param overlaps whether R + W &gt; N
      * @param check null if too few writes were sampled with this N and W
      * @param measured the bucket's checked reads with this setting, or null
-     * @param survives null only from a node before 0.8
      * @param passedOver why the setting is not recommended, or null if it is
      * @param decidedBy what shows whether it is fresh enough: "measured", "prediction" or
-     *     "overlap". Null if nothing does, or from a node before 0.9
+     *     "overlap". Null if nothing does
      */
     public record Setting(
             int r,
@@ -122,7 +121,7 @@ public record Advice(
             double writeP99Millis,
             @Nullable StalenessComparison check,
             Staleness.@Nullable Row measured,
-            @Nullable Survives survives,
+            Survives survives,
             @Nullable String passedOver,
             @Nullable String decidedBy) {
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * How stale the checked reads of all members were.
  *
  * @param checkPercents the distinct values of {@code reads.check-percent}, in ascending order
- * @param notReporting the members whose reads are missing, because they are down or older
+ * @param notReporting the members whose reads are missing, because they did not report
  * @param paused the buckets whose reads are not checked while their n or w changes
  * @param restarted the buckets whose earlier counts are left out, because their n or w has changed
  * @param regional whether sloppy and local reads are judged only within their region
@@ -41,7 +41,6 @@ public record Staleness(
      * @param bucket {@code *} for the sum of the buckets that have found no room
      * @param trial whether these reads were sent with another R
      * @param atMostPercent the 95% upper bound of the stale and unknown reads, rounded up
-     * @param estimate null in a document of a release before 0.9
      */
     public record Row(
             String bucket,
@@ -54,7 +53,7 @@ public record Staleness(
             long unknown,
             double atMostPercent,
             @Nullable Long oldestMissedMillis,
-            @Nullable Estimate estimate) {
+            Estimate estimate) {
 
         static Row of(ReadCheckCount count) {
             ReadCheckCount.Setting setting = count.setting();
@@ -89,25 +88,22 @@ public record Staleness(
 
         /** The share of the reads that are known to be stale. */
         public double stalePercent() {
-            return estimate == null
-                    ? 100.0 * stale / checked
-                    : 100 * estimate.staleReads / estimate.reads;
+            return 100 * estimate.staleReads / estimate.reads;
         }
 
         private ReadCheckCount toCount() {
-            Estimate sums = Objects.requireNonNull(estimate);
             return new ReadCheckCount(
                     new ReadCheckCount.Setting(bucket, n, w, r, trial),
                     checked,
                     stale,
                     unknown,
                     Objects.requireNonNullElse(oldestMissedMillis, Freshness.NO_AGE),
-                    new ReadCheckCount.Doubts(sums.silentPrimary, sums.weakerWrite, 0),
+                    new ReadCheckCount.Doubts(estimate.silentPrimary, estimate.weakerWrite, 0),
                     new ReadCheckCount.Weights(
-                            sums.reads,
-                            sums.reads * sums.reads / sums.effectiveChecks,
-                            sums.staleReads,
-                            sums.unknownReads,
+                            estimate.reads,
+                            estimate.reads * estimate.reads / estimate.effectiveChecks,
+                            estimate.staleReads,
+                            estimate.unknownReads,
                             0));
         }
     }

@@ -2,9 +2,7 @@ package coterie.console;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
@@ -58,36 +56,14 @@ public final class MemberReports {
     private @Nullable Epoch reportedEpoch;
 
     /** A kind of report. Its name is part of the protocol between nodes. */
-    public record Topic<T>(
-            String name,
-            Class<T> type,
-            Map<String, Object> defaultsForNewerFields,
-            Duration timeout) {
+    public record Topic<T>(String name, Class<T> type, Duration timeout) {
 
-        /** A topic whose reports have the same fields in every version. */
         public Topic(String name, Class<T> type) {
-            this(name, type, Map.of());
+            this(name, type, TIMEOUT);
         }
 
-        public Topic(String name, Class<T> type, Map<String, Object> defaultsForNewerFields) {
-            this(name, type, defaultsForNewerFields, TIMEOUT);
-        }
-
-        /** Reads a report, and supplies the added fields that an older member omits. */
         public T read(String text) throws JsonProcessingException {
-            JsonNode report = JSON.readTree(text);
-            defaultsForNewerFields.forEach((path, value) -> supply(report, path, value));
-            return JSON.treeToValue(report, type);
-        }
-
-        /** The path {@code list/field} stands for that field of each element. */
-        private static void supply(JsonNode parent, String path, Object value) {
-            String[] parts = path.split("/", 2);
-            if (parts.length == 2) {
-                parent.path(parts[0]).forEach(element -> supply(element, parts[1], value));
-            } else if (parent instanceof ObjectNode fields) {
-                fields.putIfAbsent(path, JSON.valueToTree(value));
-            }
+            return JSON.readValue(text, type);
         }
     }
 

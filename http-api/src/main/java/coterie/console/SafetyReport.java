@@ -45,11 +45,6 @@ public record SafetyReport(
         boolean certificateExpired)
         implements MemberSafety {
 
-    /** Version 0.5 cannot read two newer states, which other parts of the assessment reveal. */
-    public SafetyReport {
-        health = health == Health.DISK_FULL || health == Health.CUT_OFF ? Health.HEALTHY : health;
-    }
-
     @Override
     public boolean hasCorruptShard() {
         return !corruption.shards().isEmpty();
@@ -64,21 +59,5 @@ public record SafetyReport(
     private static final Duration TIMEOUT = Duration.ofMillis(1_250);
 
     public static final MemberReports.Topic<SafetyReport> TOPIC =
-            new MemberReports.Topic<>(
-                    "safety",
-                    SafetyReport.class,
-                    Map.ofEntries(
-                            Map.entry("awaitedMembers", List.of()),
-                            Map.entry("clock", ClockStatus.HEALTHY),
-                            Map.entry("regions", List.of()),
-                            Map.entry("corruption", CorruptionDocument.NONE),
-                            Map.entry("unrepairedRows", 0),
-                            Map.entry("losses", 0),
-                            Map.entry("bucketsShortOfIdSpace", List.of()),
-                            Map.entry("health", Health.HEALTHY),
-                            Map.entry("lag", LagReport.UNKNOWN),
-                            Map.entry("uncopied", Map.of()),
-                            Map.entry("advice", List.of()),
-                            Map.entry("certificateExpired", false)),
-                    TIMEOUT);
+            new MemberReports.Topic<>("safety", SafetyReport.class, TIMEOUT);
 }

@@ -62,9 +62,7 @@ final class SafetyTexts {
                                     + " Keep all other members running until the change ends.",
                             member.value(), pluralize(partitions, "partition"));
             case Finding.Unreported(NodeId member) ->
-                    text(
-                            "%s does not report its state. If it runs an older version, upgrade it.",
-                            member.value());
+                    text("%s does not report its state. Check its log.", member.value());
             case Finding.Unverified(NodeId member, long partitions) ->
                     text(
                             "%s may lack writes in %s. Wait for anti-entropy repair.",
@@ -178,15 +176,10 @@ final class SafetyTexts {
     }
 
     private static Stream<String> corruptShards(String name, CorruptionDocument corruption) {
-        String remedy =
-                corruption.waitsFor().isEmpty()
-                        ? "Its recovery is automatic."
-                        : "To refill it, the node waits for %s. Start or remove those members."
-                                .formatted(String.join(", ", corruption.waitsFor()));
         return corruption.shards().stream()
                 .map(shard ->
-                        "%s has a corrupt %s: %s. %s"
-                                .formatted(name, shard.file(), shard.problem(), remedy));
+                        "%s has a corrupt %s: %s. Its recovery is automatic."
+                                .formatted(name, shard.file(), shard.problem()));
     }
 
     private static Stream<String> hints(String name, HintsDocument.Target hints) {

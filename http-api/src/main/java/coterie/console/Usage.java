@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Who uses what in the cluster, as far as the caller may see it.
  *
- * @param notReporting the members that are down or older
+ * @param notReporting the members that did not report
  * @param keys the most used keys of the last minute, heaviest first
  */
 public record Usage(

@@ -9,8 +9,7 @@ import java.util.regex.Pattern;
 
 /**
  * Maps a holder's name to its tokens. The token of the Nth rotation is stored as a credential of
- * its own, {@code NAME.rotated.N}. That needs no new command or stored format, so nodes of version
- * 0.2.0 accept and revoke the same tokens, and two tokens can be valid while clients change over.
+ * its own, {@code NAME.rotated.N}. Two tokens can therefore be valid while clients change over.
  */
 public final class TokenRotation {
 

@@ -77,14 +77,8 @@ export async function sendChecked(path, request) {
 /** @param {Parameters<typeof send>} request */
 export const fetchJson = async (...request) => (await sendChecked(...request)).json();
 
-/**
- * Avoids URLSearchParams, which encodes a space as `+`: nodes of version 0.2.0 read that as a plus sign.
- * @param {Record<string, string>} parameters
- */
-export const queryString = (parameters) =>
-  Object.entries(parameters)
-    .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
-    .join("&");
+/** @param {Record<string, string>} parameters */
+export const queryString = (parameters) => new URLSearchParams(parameters).toString();
 
 /**
  * Returns the key that consists of exactly this text. The console keeps keys as listings give them, where `%XX` stands

@@ -22,7 +22,7 @@ const nameOf = (row) =>
 /** @param {string} text @param {StalenessRow[]} rows @param {keyof StalenessEstimate} figure */
 function figuresNote(text, rows, figure) {
   const parts = rows.flatMap((row) =>
-    row.estimate?.[figure] ? `${formatNumber(row.estimate[figure])} in ${nameOf(row)}` : [],
+    row.estimate[figure] ? `${formatNumber(row.estimate[figure])} in ${nameOf(row)}` : [],
   );
   return parts.length > 0 && note(`${text}: ${parts.join("; ")}.`);
 }
@@ -53,7 +53,7 @@ export function stalenessCard({ minutes, checkPercents, rows, notReporting, paus
     figuresNote("Unknown, because a primary of a sloppy bucket was silent", rows, "silentPrimary"),
     figuresNote("Unknown, because callers write with a weaker quorum than the bucket's", rows, "weakerWrite"),
     figuresNote("Further reads needed to show 99 % fresh", rows, "readsNeeded"),
-    namesNote("Not reporting, because they are down or older", notReporting),
+    namesNote("Not reporting", notReporting),
     namesNote("Not checked while their N or W changes", paused),
     namesNote("Counted since their N or W has changed", restarted),
   );

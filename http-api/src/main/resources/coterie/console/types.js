@@ -38,7 +38,7 @@
  *   measured: ?StalenessRow, survives: {strict: Survived, sloppy: Survived}, passedOver: ?string}} Setting
  * @typedef {{reads: number, writes: number}} Survived
  * @typedef {{bucket: string, w: number, r: number, trial: boolean, checked: number, stale: number, unknown: number,
- *   atMostPercent: number, oldestMissedMillis: ?number, estimate?: StalenessEstimate}} StalenessRow
+ *   atMostPercent: number, oldestMissedMillis: ?number, estimate: StalenessEstimate}} StalenessRow
  * @typedef {{silentQuorum: number, silentPrimary: number, weakerWrite: number, readsNeeded: number}} StalenessEstimate
  * @typedef {{minutes: number, checkPercents: number[], rows: StalenessRow[], notReporting: string[], paused: string[],
  *   restarted: string[], regional: boolean}} Staleness

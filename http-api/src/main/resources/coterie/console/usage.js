@@ -111,7 +111,7 @@ export function callersCard(earlier, usage) {
       note("Other: rejected with 429 before the bucket was known, or rarely used."),
     rows.length < usage.rows.length && note(`${usage.rows.length - rows.length} quieter rows are not shown.`),
     usage.notReporting.length > 0 &&
-      note(`Not reporting, because they are down or older: ${usage.notReporting.toSorted(compareNames).join(", ")}.`),
+      note(`Not reporting: ${usage.notReporting.toSorted(compareNames).join(", ")}.`),
   );
 }
 

@@ -11,6 +11,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.quorum.Outage;
 import coterie.replication.quorum.SurvivedFailures;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.testkit.TestMetadata;
 import coterie.ring.Member;
 import coterie.ring.Ring;
 import coterie.ring.property.Gen;
@@ -53,9 +54,7 @@ class AdviceTest {
     private static Outage cluster(int nodes) {
         Ring ring = ScriptedCluster.ringOf(nodes, 8);
         return new Outage(
-                ClusterMetadata.initial(ring),
-                ring.members().stream().map(Member::id).toList(),
-                true);
+                TestMetadata.of(ring), ring.members().stream().map(Member::id).toList(), true);
     }
 
     private static FaultTolerance tolerance(int nodes, int n, int r, int w) {

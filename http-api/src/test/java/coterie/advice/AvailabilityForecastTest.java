@@ -87,7 +87,7 @@ class AvailabilityForecastTest {
                         Quorum.Kind.STRICT,
                         BucketProperties.Conflict.SIBLINGS);
         ClusterMetadata metadata =
-                ClusterMetadata.initial(Ring.initial(nodes.stream().map(Member::of).toList(), 8))
+                TestMetadata.of(Ring.initial(nodes.stream().map(Member::of).toList(), 8))
                         .apply(new Command.SetBucket("secret", all))
                         .state();
         Outage healthy = new Outage(metadata, nodes, true);

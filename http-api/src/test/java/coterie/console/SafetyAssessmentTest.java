@@ -2,10 +2,6 @@ package coterie.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.http.document.CorruptionDocument;
 import coterie.http.document.HintsDocument;
@@ -264,15 +260,6 @@ class SafetyAssessmentTest {
     }
 
     @Test
-    void reportOfPreviousReleaseDefaultsToNoAwaitedMembers() throws JsonProcessingException {
-        SafetyReport report = report(false, List.of(), Map.of(), StrongStatus.NONE);
-        ObjectNode oldFormatReport = new ObjectMapper().valueToTree(report);
-        oldFormatReport.remove("awaitedMembers");
-
-        assertThat(SafetyReport.TOPIC.read(oldFormatReport.toString())).isEqualTo(report);
-    }
-
-    @Test
     void eachClockProblemDegradesTheCluster() {
         Map.of(
                         new ClockStatus(true, false, 0, 0),
@@ -386,15 +373,5 @@ class SafetyAssessmentTest {
         setReport("n2", report(LagReport.UNKNOWN));
         assertThat(assess(3, 3).reasons().getFirst().text())
                 .startsWith("n3 may lack changes of the cluster metadata");
-    }
-
-    @Test
-    void aReportOfVersion04HasNoCorruptionAndNoLag() throws Exception {
-        SafetyReport report = report(LagReport.UNKNOWN);
-        ObjectNode older = new JsonMapper().valueToTree(report);
-        older.remove("uncopied");
-        older.remove(List.of("corruption", "unrepairedRows", "lag"));
-
-        assertThat(SafetyReport.TOPIC.read(older.toString())).isEqualTo(report);
     }
 }

@@ -14,6 +14,7 @@ import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
 import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.testkit.TestMetadata;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class UsageTest {
     private static final ClusterMetadata METADATA =
-            ClusterMetadata.initial(ScriptedCluster.ringOf(3, 8))
+            TestMetadata.of(ScriptedCluster.ringOf(3, 8))
                     .apply(
                             new Command.SetBucket(
                                     "carts",

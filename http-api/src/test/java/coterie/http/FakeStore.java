@@ -69,9 +69,6 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     public volatile List<NodeId> voters = List.of(N1, new NodeId("n2"), new NodeId("n3"));
     public volatile boolean areHintsEnabled = true;
 
-    /** The members that run the previous release. */
-    public volatile List<NodeId> previousReleaseMembers = List.of();
-
     public static final NodeId N1 = new NodeId("n1");
 
     private final TreeMap<Key, StoredRecord> records = new TreeMap<>();
@@ -302,11 +299,6 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
         ProposalResult next = nextProposalResult;
         ProposalResult decision = next == null ? applyProposal(command) : next;
         runAsync(() -> listener.accept(decision));
-    }
-
-    @Override
-    public boolean allSupport(ClusterVersion version, List<NodeId> dead) {
-        return dead.containsAll(previousReleaseMembers);
     }
 
     /** Applies the command as a healthy cluster would. */

@@ -8,10 +8,8 @@ import coterie.dynamodb.table.Table;
 import coterie.dynamodb.table.TableChanges;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
-import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome.Found;
 import coterie.replication.api.TransactionRequest.Part;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -64,12 +62,7 @@ public final class Catalog {
         return Key.of(BUCKET, name.getBytes(US_ASCII));
     }
 
-    /** Rejects a description that a member on an older release might not understand. */
-    private Content encode(Table table) {
-        String feature = table.featureRequiringUpgrade();
-        if (feature != null && !loop.node.supports(ClusterVersion.V0_4)) {
-            throw Scope.serverError(Failure.NotReady.untilUpgrade(feature));
-        }
+    private static Content encode(Table table) {
         return new Content("", table.encode());
     }
 

@@ -7,7 +7,6 @@ import coterie.dynamodb.table.Table;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.StrongOutcome.Found;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.Condition;
 import coterie.storage.KeyRange;
 import coterie.storage.version.Tombstone;
@@ -65,8 +64,7 @@ public final class JobRunner {
 
     private void poll() {
         hasMadeProgress = false;
-        if (!loop.node.supports(ClusterVersion.V0_3)
-                || !loop.node.isFirstReachablePrimary(Job.KEY_PREFIX)) {
+        if (!loop.node.isServing() || !loop.node.isFirstReachablePrimary(Job.KEY_PREFIX)) {
             schedule();
             return;
         }

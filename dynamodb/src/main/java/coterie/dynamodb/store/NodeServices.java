@@ -1,7 +1,6 @@
 package coterie.dynamodb.store;
 
 import coterie.replication.api.StrongKeys;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.ring.Key;
 import coterie.ring.Partitioner;
@@ -13,8 +12,8 @@ public interface NodeServices {
 
     Partitioner partitioner();
 
-    /** Whether the features and formats of a version may be used. */
-    boolean supports(ClusterVersion version);
+    /** False while the node waits for the migration of an older cluster. */
+    boolean isServing();
 
     /** The cluster time, or {@link Value#NO_TIME} until the node has received it. */
     long clusterMillis();

@@ -18,7 +18,6 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Backoff;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.strong.transaction.TransactionRecord;
@@ -31,16 +30,13 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,33 +115,14 @@ public final class Scope {
         reduceReservationTo(0);
     }
 
-    /** Waits until the cluster version supports this API, which takes a moment in a new cluster. */
-    public CompletableFuture<Void> awaitApiSupport() {
-        return await(() -> loop.node.supports(ClusterVersion.V0_3), Scope::upgradePending);
-    }
-
-    /** The extra field tells a client that exports tables that none can exist yet. */
-    private static DynamoException upgradePending() {
-        DynamoException error = serverError(Failure.NotReady.untilUpgrade("the DynamoDB API"));
-        return new DynamoException(
-                error.type(), error.getMessage(), Map.of("upgradePending", true));
-    }
-
     /** Waits for cluster time, if the caller needs it. */
     CompletableFuture<Void> awaitClusterTimeIf(boolean isNeeded) {
-        return await(
-                () -> !isNeeded || loop.node.clusterMillis() != Value.NO_TIME,
-                () -> serverError(Failure.NotReady.NO_CLUSTER_TIME));
-    }
-
-    private CompletableFuture<Void> await(
-            BooleanSupplier condition, Supplier<DynamoException> error) {
-        if (condition.getAsBoolean()) {
+        if (!isNeeded || loop.node.clusterMillis() != Value.NO_TIME) {
             return Futures.done();
         }
         return isPastHalfTimeout()
-                ? failedFuture(error.get())
-                : loop.delay(POLL_NANOS).thenCompose(_ -> await(condition, error));
+                ? failedFuture(serverError(Failure.NotReady.NO_CLUSTER_TIME))
+                : loop.delay(POLL_NANOS).thenCompose(_ -> awaitClusterTimeIf(true));
     }
 
     CompletableFuture<Optional<Found>> read(Key key) {

@@ -26,11 +26,6 @@ public record Index(
         return keyAttributes.stream().allMatch(key -> key.accepts(item.get(key.name())));
     }
 
-    /** Whether its partition key or its sort key has several attributes. */
-    public boolean isMultiAttribute() {
-        return keyAttributes.size() > (keyAttributes.getLast().isPartitionKey() ? 1 : 2);
-    }
-
     /** The response to a read during a rebuild. SDKs retry it. */
     public DynamoException rebuildingError() {
         return new DynamoException(

@@ -26,10 +26,8 @@ import org.jspecify.annotations.Nullable;
  * NoOpTableOptions}.
  */
 public final class Table {
-    private static final int FORMAT_0_3 = 1;
-
-    /** Used only for descriptions that version 0.3.0 would misread, so that it rejects them. */
-    private static final int FORMAT_0_4 = 2;
+    /** Format 1 has the same layout, and lacks only some optional fields. */
+    private static final int FORMAT = 2;
 
     static final String GLOBAL_INDEXES = "GlobalSecondaryIndexes";
     static final String LOCAL_INDEXES = "LocalSecondaryIndexes";
@@ -45,7 +43,7 @@ public final class Table {
         this.keyAttributes = parseKeys(description());
         description().path(GLOBAL_INDEXES).forEach(index -> indexes.add(parseIndex(index, true)));
         description().path(LOCAL_INDEXES).forEach(index -> indexes.add(parseIndex(index, false)));
-        stored.put("Format", featureRequiringUpgrade() == null ? FORMAT_0_3 : FORMAT_0_4);
+        stored.put("Format", FORMAT);
     }
 
     private List<KeyAttribute> parseKeys(JsonNode tableOrIndex) {
@@ -85,20 +83,10 @@ public final class Table {
     public static Table decode(byte[] bytes) {
         ObjectNode stored = DynamoJson.parse(bytes);
         int format = stored.path("Format").asInt();
-        if (format != FORMAT_0_3 && format != FORMAT_0_4) {
+        if (format < 1 || format > FORMAT) {
             throw new IllegalStateException("a table description has the unknown format " + format);
         }
         return new Table(stored);
-    }
-
-    /** Names a feature of this table that version 0.3.0 lacks, if there is one. */
-    public @Nullable String featureRequiringUpgrade() {
-        if (stored.has(NoOpTableOptions.ENCRYPTION) || stored.has(NoOpTableOptions.RECOVERY)) {
-            return "an encryption or recovery option";
-        }
-        return indexes.stream().anyMatch(Index::isMultiAttribute)
-                ? "an index key of several attributes"
-                : null;
     }
 
     public byte[] encode() {

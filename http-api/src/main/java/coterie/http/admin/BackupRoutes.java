@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class BackupRoutes {
 
-    /** A header, because older nodes ignore it, while they would reject a query parameter. */
+    /** Asks that the backup continues when writes need its disk space. */
     public static final String PREFER_HEADER = "Coterie-Prefer-Backup";
 
     /** Names a download, so that its client can ask why it was cut off. */

@@ -13,14 +13,12 @@ import coterie.http.edge.KeyPath;
 import coterie.http.edge.Problem;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
-import coterie.http.edge.VersionGate;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.BucketProperties.Name;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.storage.StoredRecord;
 import coterie.storage.version.Value;
@@ -110,7 +108,6 @@ public final class BucketRoutes {
 
     /** Changes the properties that the body names, as a JSON merge patch (RFC 7396). */
     public void patch(HttpExchange exchange, RequestTarget target) {
-        VersionGate.require(cluster, ClusterVersion.V0_5, "PATCH of a bucket, unlike PUT,");
         change(exchange, target, true);
     }
 
@@ -130,7 +127,6 @@ public final class BucketRoutes {
                                     isPatch ? patchValues(bucket, fields) : fields,
                                     cluster.metadata().defaults(),
                                     cluster.eligibleOwnerCount());
-                    requireSupport(bucket, values);
                     if (fields.hasNonNull("quorum")) {
                         requireLastingQuorum(values);
                     }
@@ -181,39 +177,22 @@ public final class BucketRoutes {
         return values;
     }
 
-    /**
-     * Parses {@code forget=earlier-n}, which drops the bucket's record of previous N values. It is
-     * ignored below cluster version 0.2, where no such record exists and a member may not support
-     * the command.
-     */
+    /** Parses {@code forget=earlier-n}, which drops the bucket's record of previous N values. */
     private boolean dropsEarlierN(RequestTarget target) {
         byte[] value = target.parseAllowedParameters(Set.of("forget")).get("forget");
         if (value != null && !new String(value, UTF_8).equals("earlier-n")) {
             throw RequestRejectedException.badRequest(
                     "forget is '" + new String(value, UTF_8) + "', but must be earlier-n");
         }
-        return value != null && cluster.metadata().supports(ClusterVersion.V0_2);
+        return value != null;
     }
 
-    /**
-     * Removes the bucket's properties. If some member may not support that command yet, they are
-     * set to the defaults instead.
-     */
+    /** Removes the bucket's properties. */
     public void delete(HttpExchange exchange, RequestTarget target) {
         boolean dropsEarlierN = dropsEarlierN(target);
         String bucket = bucket(target);
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        VersionGate.requireBucketNameSupport(cluster, bucket);
-        boolean isSupported = proposer.allSupport(ClusterVersion.V0_3, List.of());
-        if (!isSupported && !cluster.metadata().buckets().containsKey(bucket)) {
-            exchange.end(204);
-            return;
-        }
-        Command.OnBucket command =
-                isSupported
-                        ? new Command.RemoveBucket(bucket, dropsEarlierN)
-                        : new Command.SetBucket(
-                                bucket, cluster.metadata().defaults(), dropsEarlierN);
+        Command.OnBucket command = new Command.RemoveBucket(bucket, dropsEarlierN);
         proposer.changeBucket(exchange, command, timeoutNanos, (_, _) -> exchange.end(204));
     }
 
@@ -227,27 +206,13 @@ public final class BucketRoutes {
         }
     }
 
-    private void requireSupport(String bucket, BucketProperties properties) {
-        VersionGate.requireBucketNameSupport(cluster, bucket);
-        VersionGate.requireQuorumSupport(cluster, properties.kind());
-        if (properties.hasTtlOrFeed()) {
-            VersionGate.require(
-                    cluster,
-                    ClusterVersion.V0_3,
-                    properties.ttlMillis() != 0 ? "expiry" : "a change feed");
-        }
-        if (properties.overwrite()) {
-            VersionGate.require(cluster, ClusterVersion.V0_5, "the property overwrite");
-        }
-    }
-
     /**
      * Adds the cluster time to the command. Without it, increasing a change feed's retention would
      * invalidate the feed's cursors.
      */
     private Command.SetBucket withClusterTime(Command.SetBucket command) {
         long newRetentionMillis = command.properties().changesMillis();
-        if (newRetentionMillis == 0 || !cluster.metadata().supports(ClusterVersion.V0_4)) {
+        if (newRetentionMillis == 0) {
             return command;
         }
         long nowMillis = cluster.clusterMillis();

@@ -6,10 +6,8 @@ import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
 import coterie.http.edge.RequestRejectedException;
-import coterie.http.edge.VersionGate;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.strong.lock.FencingFloor;
 import java.util.Map;
@@ -30,7 +28,6 @@ public record FencingFloorRoutes(ClusterView cluster, MetadataProposer proposer)
                 bytes -> {
                     Command raise =
                             new Command.RaiseFencingFloor(parseFloor(Json.parseObject(bytes)));
-                    VersionGate.require(cluster, ClusterVersion.V0_5, "the fencing floor");
                     proposer.propose(
                             exchange,
                             raise,

@@ -15,7 +15,6 @@ import coterie.http.edge.RequestMeter;
 import coterie.http.edge.UsageMeter;
 import coterie.replication.api.Health;
 import coterie.replication.api.LagReport;
-import coterie.replication.api.ReadCheckCount;
 import coterie.replication.api.ReadCheckReport;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.ClusterView;
@@ -55,16 +54,7 @@ public record LocalReports(
     static final MemberReports.Topic<BucketNames> BUCKETS =
             new MemberReports.Topic<>("buckets", BucketNames.class);
     static final MemberReports.Topic<ReadCheckReport> READ_CHECKS =
-            new MemberReports.Topic<>(
-                    "read-checks",
-                    ReadCheckReport.class,
-                    Map.of(
-                            "weakened",
-                            List.of(),
-                            "counts/doubts",
-                            ReadCheckCount.Doubts.NONE,
-                            "counts/weights",
-                            ReadCheckCount.Weights.NONE));
+            new MemberReports.Topic<>("read-checks", ReadCheckReport.class);
     static final MemberReports.Topic<WriteSample[]> SAMPLES =
             new MemberReports.Topic<>("samples", WriteSample[].class);
 

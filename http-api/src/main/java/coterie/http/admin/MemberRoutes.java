@@ -13,7 +13,6 @@ import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
 import coterie.replication.repair.LossAcceptance;
@@ -179,8 +178,6 @@ public final class MemberRoutes {
                                     ids.stream()
                                             .map(id -> memberChange.of(id, body, options))
                                             .toList());
-                    requireMultiMemberSupport(
-                            ids, change.treatsDepartingAsDead() ? ids : List.of());
                     Command command = new Command.Begin(change, null);
                     Runnable begin = () -> beginChange(exchange, command, _ -> change, options);
                     if (change.parts().getFirst() instanceof RingChange.Remove
@@ -240,7 +237,6 @@ public final class MemberRoutes {
                 body -> {
                     List<Command.SetMember> commands =
                             ids.stream().map(MemberPatch.of(Json.parseObject(body))::of).toList();
-                    requireMultiMemberSupport(ids, List.of());
                     beginChange(
                             exchange,
                             commands.size() == 1
@@ -249,15 +245,6 @@ public final class MemberRoutes {
                             after -> resultingChange(after.membership(), ids),
                             options);
                 });
-    }
-
-    private void requireMultiMemberSupport(List<NodeId> ids, List<NodeId> deadMembers) {
-        if (ids.size() > 1 && !proposer.allSupport(ClusterVersion.V0_3, deadMembers)) {
-            throw new RequestRejectedException(
-                    Problem.notReady(
-                            "a change of several members requires every remaining member to be"
-                                    + " reachable and to run this version without upgrade.hold"));
-        }
     }
 
     /** The ring change that results from an accepted patch. */
@@ -303,7 +290,6 @@ public final class MemberRoutes {
                 MAX_BODY_BYTES,
                 body -> {
                     rejectBody(body, "continue");
-                    requireSupportForSkipping();
                     ClusterMetadata before = cluster.metadata();
                     PendingRingChange pending = before.membership().pendingChange();
                     if (pending == null || pending.isCancelled()) {
@@ -317,15 +303,6 @@ public final class MemberRoutes {
                             before,
                             planOf(exchange, _ -> pending.change(), before));
                 });
-    }
-
-    private void requireSupportForSkipping() {
-        if (!cluster.metadata().supports(ClusterVersion.V0_9)) {
-            throw new RequestRejectedException(
-                    Problem.notReady(
-                            "a change can continue without members only once the upgrade to 0.9"
-                                    + " is final"));
-        }
     }
 
     /** Gives up the lost data that the members report. */
@@ -468,7 +445,6 @@ public final class MemberRoutes {
             proposeOrDryRun(exchange, command, options, before, plan);
             return;
         }
-        requireSupportForSkipping();
         Function<ClusterMetadata, Command> skip =
                 begun -> new Command.ContinueWithout(change.apply(begun), options.without());
         Consumer<ClusterMetadata> respond =

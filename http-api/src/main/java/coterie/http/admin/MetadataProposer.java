@@ -7,7 +7,6 @@ import coterie.replication.membership.ClusterChanges;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.ProposalResult;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
 import coterie.ring.RingChangeResult;
@@ -84,34 +83,6 @@ public final class MetadataProposer {
     }
 
     /**
-     * Like {@link #propose}, for a command that version 0.1.0 would ignore. Waits until the cluster
-     * has established that no member runs that version, which takes a moment in a new cluster.
-     */
-    void proposeOnceUpgraded(
-            HttpExchange exchange,
-            Command command,
-            long timeoutNanos,
-            String subject,
-            Consumer<ClusterMetadata> onAccepted) {
-        // Once the cluster has an id, members that run 0.2.0
-        // or 0.3.0 reject nodes of version 0.1.0.
-        awaitMetadata(
-                exchange,
-                state -> state.id() != null,
-                timeoutNanos,
-                remainingNanos -> {
-                    if (cluster.metadata().id() != null) {
-                        propose(exchange, command, remainingNanos, subject, onAccepted);
-                    } else {
-                        exchange.sendProblem(
-                                Problem.notReady(
-                                        "the upgrade is not final yet: every member must run this version."
-                                                + " With upgrade.hold, then run 'coterie upgrade --finalize'"));
-                    }
-                });
-    }
-
-    /**
      * Passes the remaining time on once this node's metadata meets the condition, or the time is
      * up.
      */
@@ -127,11 +98,6 @@ public final class MetadataProposer {
         }
         Runnable retry = () -> awaitMetadata(exchange, condition, remainingNanos, next);
         exchange.setTimer(POLL_INTERVAL.toMillis(), _ -> exchange.runGuarded(retry));
-    }
-
-    /** Always true. */
-    boolean allSupport(ClusterVersion version, List<NodeId> deadMembers) {
-        return true;
     }
 
     private void respond(

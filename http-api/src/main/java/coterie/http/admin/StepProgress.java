@@ -2,7 +2,6 @@ package coterie.http.admin;
 
 import coterie.http.document.ChangeDocument;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.IncomingReplica;
@@ -67,12 +66,8 @@ record StepProgress(
         SortedMap<NodeId, Dependency> dependencies =
                 findDependencies(membership, pendingChange, incomingReplicas);
         dependencies.keySet().removeAll(skipped);
-        Set<NodeId> optionalMembers = new TreeSet<>();
-        if (metadata.supports(ClusterVersion.V0_9)) {
-            optionalMembers.addAll(dependencies.keySet());
-            optionalMembers.removeAll(
-                    membership.membersNeededByChange(metadata.largestConfiguredN()));
-        }
+        Set<NodeId> optionalMembers = new TreeSet<>(dependencies.keySet());
+        optionalMembers.removeAll(membership.membersNeededByChange(metadata.largestConfiguredN()));
         boolean isCopying = pendingChange.step() == Step.BEGIN && !pendingChange.isCancelled();
         return new StepProgress(
                 membership.epoch(),

@@ -10,10 +10,8 @@ import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
-import coterie.http.edge.VersionGate;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
@@ -113,7 +111,6 @@ public record TokenRestoreRoute(
                             + ClusterMetadata.MAX_CREDENTIALS
                             + " objects");
         }
-        VersionGate.require(cluster, ClusterVersion.V0_5, "the restore of tokens");
         return tokens.valueStream()
                 .map(TokenRestoreRoute::parseCredential)
                 .sorted(Comparator.comparing(credential -> !isAdmin(credential)))

@@ -13,10 +13,8 @@ import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
-import coterie.http.edge.VersionGate;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
 import coterie.replication.membership.metadata.Credential;
@@ -108,12 +106,6 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
                 bytes -> {
                     JsonNode body = Json.parseObject(bytes);
                     Credential requested = parseCredential(name, body);
-                    for (Grant grant : requested.grants()) {
-                        VersionGate.requireBucketNameSupport(cluster, grant.buckets());
-                        if (grant.role() == Grant.Role.BACKUP) {
-                            VersionGate.require(cluster, ClusterVersion.V0_5, "the role backup");
-                        }
-                    }
                     if (!TokenRotation.credentialsOf(name, cluster.metadata()).isEmpty()) {
                         throw conflict("the name '" + name + "' is taken; rotate or revoke it");
                     }
@@ -304,7 +296,7 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
 
     private void propose(
             HttpExchange exchange, Command command, Consumer<ClusterMetadata> onAccepted) {
-        proposer.proposeOnceUpgraded(
+        proposer.propose(
                 exchange,
                 command,
                 HeaderValues.timeoutNanos(exchange.headers()),

@@ -10,8 +10,8 @@ public record BucketsDocument(List<Bucket> buckets, boolean complete) {
     /**
      * The ordinary or the strong keys of a bucket.
      *
-     * @param properties null for strong keys, and in responses of version 0.2.0; a map, so that an
-     *     export keeps properties that only a newer node knows
+     * @param properties null for strong keys; a map, so that an export keeps properties that only a
+     *     newer node knows
      */
     public record Bucket(String name, boolean strong, @Nullable Map<String, Object> properties) {
 

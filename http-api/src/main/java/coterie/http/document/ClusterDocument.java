@@ -3,7 +3,6 @@ package coterie.http.document;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -40,7 +39,7 @@ public record ClusterDocument(
     /**
      * A member as the responding node sees it.
      *
-     * @param health null for an unreachable member, and in responses before version 0.5.0
+     * @param health null for an unreachable member
      * @param takeover null unless its data directory has taken the place of another
      */
     public record Member(
@@ -55,13 +54,7 @@ public record ClusterDocument(
             boolean reachable,
             int partitions,
             @Nullable String health,
-            @Nullable Takeover takeover) {
-
-        /** Releases before 0.4 report no region. */
-        public Member {
-            region = Objects.requireNonNullElse(region, coterie.ring.Member.HOME_REGION);
-        }
-    }
+            @Nullable Takeover takeover) {}
 
     /**
      * The last time that a new data directory became a member.

@@ -6,7 +6,7 @@ import java.util.List;
  * A node's shards that are, or were, corrupt.
  *
  * @param shards those that are corrupt now
- * @param waitsFor the members that a node of 0.5.0 waits for; empty in later versions
+ * @param waitsFor always empty, but required by {@code openapi.json}
  * @param setAside the directories that keep the files of earlier corrupt shards
  */
 public record CorruptionDocument(List<Shard> shards, List<String> waitsFor, List<String> setAside) {

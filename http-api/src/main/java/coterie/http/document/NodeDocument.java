@@ -13,10 +13,7 @@ import org.jspecify.annotations.Nullable;
  * sessions, "damaged" means corrupt, and "copies" is the replica count.
  *
  * @param operations the number of responses by method and status class
- * @param strong null in responses of version 0.1.0
- * @param corruption null in responses before version 0.5.0
- * @param scrub null in responses before version 0.5.0
- * @param lastBackupAt null if no backup has completed, and in responses before version 0.5.0
+ * @param lastBackupAt null if no backup has completed
  */
 public record NodeDocument(
         String id,
@@ -29,9 +26,9 @@ public record NodeDocument(
         List<HintsDocument.Target> hints,
         List<HintsDocument.Unverified> unverified,
         AntiEntropy antiEntropy,
-        @Nullable Strong strong,
-        @Nullable CorruptionDocument corruption,
-        @Nullable ScrubStatus scrub,
+        Strong strong,
+        CorruptionDocument corruption,
+        ScrubStatus scrub,
         @Nullable String lastBackupAt) {
 
     public record Storage(

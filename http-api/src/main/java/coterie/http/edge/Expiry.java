@@ -3,7 +3,6 @@ package coterie.http.edge;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.storage.version.Value;
 import coterie.text.Quantities;
 import io.vertx.core.MultiMap;
@@ -129,9 +128,6 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
     public long resolve(ClusterView cluster, String bucket) {
         long ttl =
                 originalText.isEmpty() ? cluster.metadata().bucket(bucket).ttlMillis() : ttlMillis;
-        if (ttl != 0 || expiresAtMillis != Value.NEVER) {
-            VersionGate.require(cluster, ClusterVersion.V0_3, "expiry");
-        }
         if (ttl == 0) {
             return expiresAtMillis;
         }

@@ -9,7 +9,6 @@ import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.Use;
-import coterie.http.edge.VersionGate;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
@@ -21,7 +20,6 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.map.MapUpdate;
@@ -130,30 +128,22 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                     FailureMapper.problem(
                             key, new Change.TooManySiblings(MapUpdate.MAX_ENTRIES), true));
         }
-        VersionGate.require(cluster, ClusterVersion.V0_3, "the update of a map");
         BucketProperties bucket = cluster.metadata().bucket(key.bucket());
         boolean usesBucketTtl =
                 !isForced && bucket.ttlMillis() != 0 && expiry.equals(Expiry.BUCKET_DEFAULT);
         if (!isForced && bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS) {
-            throw unsuitableForMaps(key, "last-write-wins, which does not apply to maps");
-        }
-        if (usesBucketTtl && !cluster.metadata().supports(ClusterVersion.V0_5)) {
-            throw unsuitableForMaps(
-                    key, "a ttl, which does not apply to maps until the upgrade is final");
+            throw new RequestRejectedException(
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "the bucket '"
+                                    + key.bucket()
+                                    + "' has last-write-wins, which does not apply to maps;"
+                                    + " remove the property, or force the update"));
         }
         if (usesBucketTtl || !expiry.equals(Expiry.BUCKET_DEFAULT)) {
-            VersionGate.require(cluster, ClusterVersion.V0_5, "the expiry of a map");
             update = update.expiringAt(expiry.resolve(cluster, key.bucket()));
         }
         return new KeyWrite.UpdateMap(update);
-    }
-
-    private static RequestRejectedException unsuitableForMaps(Key key, String property) {
-        return new RequestRejectedException(
-                Problem.of(
-                        ProblemCode.CONFLICT,
-                        "the bucket '%s' has %s; remove the property, or force the update"
-                                .formatted(key.bucket(), property)));
     }
 
     void read(
@@ -241,8 +231,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                                     + key
                                                     + (read.siblings().hasMapEntries()
                                                             ? "' is a map: send the expiry with an update (POST)"
-                                                            : "' has siblings, which a touch renews only once"
-                                                                    + " the upgrade to 0.5 is final")));
+                                                            : "' has siblings that a touch cannot renew: write the key")));
             case WriteOutcome.Rejected rejected ->
                     KeyResult.failed(key, FailureMapper.problem(key, rejected.reason(), action));
             case Failure failure -> {

@@ -12,13 +12,11 @@ import coterie.http.edge.Problem;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.http.edge.Use;
-import coterie.http.edge.VersionGate;
 import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -232,7 +230,6 @@ public final class KeyRoutes {
                 keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
         ContextTokens.ClientContext context = decodeContext(key, options);
-        VersionGate.require(cluster, ClusterVersion.V0_5, "the restore of a whole key");
         int maxValueBytes = contentReader.maxValueBytes();
         BodyReader.readAndRetain(
                 exchange,

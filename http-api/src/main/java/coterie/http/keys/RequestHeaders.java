@@ -6,7 +6,6 @@ import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.Use;
-import coterie.http.edge.VersionGate;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
@@ -123,14 +122,7 @@ public record RequestHeaders(
      */
     static RequestHeaders read(
             MultiMap headers, RequestKind kind, String bucket, ClusterView cluster) {
-        RequestHeaders options =
-                read(
-                        headers,
-                        kind,
-                        cluster.metadata().bucket(bucket),
-                        cluster.eligibleOwnerCount());
-        VersionGate.requireQuorumSupport(cluster, options.kind());
-        return options;
+        return read(headers, kind, cluster.metadata().bucket(bucket), cluster.eligibleOwnerCount());
     }
 
     /**

@@ -8,12 +8,10 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
-import coterie.http.edge.VersionGate;
 import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.storage.Stamp;
 import coterie.text.Quantities;
 import java.time.Duration;
@@ -90,7 +88,6 @@ public record Watches(
             long waitNanos,
             BiConsumer<Long, Consumer<T>> read,
             Function<T, PreparedResponse> prepare) {
-        VersionGate.require(cluster, ClusterVersion.V0_3, WAIT);
         Watch<T> watch = new Watch<>(this, exchange, reads, query, read, prepare);
         admit(exchange, watch::stop);
         exchange.telemetry().markAsWatch();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.await.Await;
 import java.io.InputStream;
 import java.net.URI;
@@ -151,15 +150,6 @@ class BackupRoutesTest {
 
         assertThat(statuses).containsExactly(409);
         succeed("b/prepare");
-    }
-
-    @Test
-    void theRoleBackupWaitsForTheUpgrade() {
-        api.store.startAt(ClusterVersion.V0_4);
-        RawClient.Response response = api.put("/v1/tokens/job", "{\"roles\":[\"backup\"]}");
-
-        assertThat(response.status()).isEqualTo(503);
-        assertThat(response.text()).contains("the role backup");
     }
 
     @Test

@@ -135,13 +135,9 @@ class BucketRoutesTest {
     }
 
     @Test
-    void patchChangesOnlyTheNamedPropertiesOnceTheUpgradeIsFinal() {
-        api.store.startAt(ClusterVersion.V0_4);
-        assertThat(patch("{}").status()).isEqualTo(503);
-        assertThat(api.put("/v1/buckets/b", "{\"overwrite\":true}").status()).isEqualTo(503);
-        api.store.commit(new Command.Upgrade(ClusterVersion.V0_5, Epoch.FIRST));
+    void patchChangesOnlyTheNamedProperties() {
 
-        patch("{'n':5,'ttl':'1h 30m','changes':'7d','quorum':'STRICT'}");
+        patch("{'n':5,'ttl':'1h 30m','changes':'7d','quorum':'SLOPPY'}");
         long feedId = api.store.metadata().bucket("b").feedId();
 
         assertThat(
@@ -149,7 +145,7 @@ class BucketRoutesTest {
                                 .text()
                                 .replace('"', '\''))
                 .isEqualTo(
-                        "{'n':5,'r':5,'w':'all','quorum':'sloppy','conflict':'siblings',"
+                        "{'n':5,'r':5,'w':'all','quorum':'strict','conflict':'siblings',"
                                 + "'ttl':'90m','changes':'7d','overwrite':true}");
         assertThat(api.store.metadata().bucket("b").feedId()).isEqualTo(feedId);
         assertThat(patch("{'n':4}").text()).contains("400", "r 5 is not in 1 to 4");

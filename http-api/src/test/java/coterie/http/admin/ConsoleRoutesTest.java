@@ -3,14 +3,12 @@ package coterie.http.admin;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.api.Health;
 import coterie.replication.api.ReadCheckCount;
-import coterie.replication.api.ReadCheckReport;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import java.io.ByteArrayInputStream;
@@ -262,19 +260,5 @@ class ConsoleRoutesTest {
                 "bad-request",
                 parameter.replaceAll(".*=", ""),
                 allowed);
-    }
-
-    @Test
-    void readChecksOfThePreviousReleaseCountWithItsShare() throws JsonProcessingException {
-        ReadCheckReport report =
-                LocalReports.READ_CHECKS.read(
-                        """
-                        {"percent":2,"counts":[{"setting":{"bucket":"b","n":3,"w":2,"r":1,"trial":false},
-                        "checked":9,"stale":1,"unknown":0,"missedMillis":5}]}
-                        """);
-
-        assertThat(ReadCheckReport.combine(List.of(report)))
-                .map(ReadCheckCount::weights)
-                .containsExactly(new ReadCheckCount.Weights(450, 22_500, 50, 0, 0));
     }
 }

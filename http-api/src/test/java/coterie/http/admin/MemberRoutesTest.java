@@ -504,19 +504,6 @@ class MemberRoutesTest {
     }
 
     @Test
-    void multiMemberChangeRequiresSupportFromAllRemainingMembers() {
-        api.store.previousReleaseMembers = List.of(new NodeId("n3"));
-
-        assertProblem(post(N2_PATH + ",n4/remove?force=true"), 503, "not-ready", "upgrade.hold");
-        assertProblem(
-                api.send("PATCH", N2_PATH + ",n3", "{\"weight\":3}"),
-                503,
-                "not-ready",
-                "upgrade.hold");
-        assertThat(post(N2_PATH + ",n3/remove?force=true").status()).isEqualTo(202);
-    }
-
-    @Test
     void trustRequestMustBeSentToTheMemberItNames() {
         assertProblem(post(N2_PATH + "/trust"), 409, "conflict", "send the request to n2");
         assertThat(post("/v1/cluster/members/n1/trust").text()).isEqualTo("{\"awaited\":[]}");

@@ -12,7 +12,6 @@ import coterie.replication.api.ReadCheckCount;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.ScrubStatus;
-import coterie.ring.ClusterId;
 import coterie.ring.await.Await;
 import java.util.List;
 import java.util.stream.Stream;
@@ -32,7 +31,6 @@ class ReportAccessTest {
     private final String reader;
 
     ReportAccessTest() {
-        api.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         admin = createToken("root", "admin");
         reader = createToken("shop", "read:carts", admin);
         for (String bucket : BUCKETS) {

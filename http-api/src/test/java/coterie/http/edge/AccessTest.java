@@ -11,7 +11,6 @@ import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
 import coterie.replication.membership.metadata.MetadataCodec;
-import coterie.ring.ClusterId;
 import coterie.security.Secrets;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
@@ -42,7 +41,6 @@ class AccessTest {
     private static ApiServer withTokenSupport(ApiServer api) {
         // Access tokens need cluster version 0.2, which this command sets, and a cluster id.
         api.store.commit(new Command.SetStrongCopies(3));
-        api.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         return api;
     }
 
@@ -342,7 +340,7 @@ class AccessTest {
     }
 
     @Test
-    void rootTokenEnablesAuthenticationAndTokenCreationWaitsForUpgrade(@TempDir Path directory)
+    void rootTokenEnablesAuthenticationAndCreatesTokens(@TempDir Path directory)
             throws IOException {
         String token = "r".repeat(Secrets.MIN_LENGTH);
         Path file = Files.writeString(directory.resolve("token"), "\uFEFF" + token + "\r\n");
@@ -351,15 +349,13 @@ class AccessTest {
                         ApiServer.limits(1 << 20),
                         new AccessPolicy(Secrets.read(file), false, false))) {
             assertThat(secured.request("GET", "/v1/node").status()).isEqualTo(401);
-            assertProblem(
-                    secured.put(
-                            "/v1/tokens/a",
-                            "{\"roles\":[\"admin\"]}",
-                            "Authorization: bearer " + token,
-                            "Coterie-Timeout-Ms: 60"),
-                    503,
-                    "not-ready",
-                    "every member");
+            assertThat(
+                            secured.put(
+                                            "/v1/tokens/a",
+                                            "{\"roles\":[\"admin\"]}",
+                                            "Authorization: bearer " + token)
+                                    .status())
+                    .isEqualTo(200);
         }
     }
 

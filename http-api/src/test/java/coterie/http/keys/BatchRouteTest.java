@@ -20,7 +20,6 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
-import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.await.Await;
 import coterie.security.Secrets;
@@ -447,7 +446,6 @@ class BatchRouteTest {
     void theRoleIsCheckedForEachRequest() {
         // Access tokens need cluster version 0.2, which this command sets, and a cluster id.
         api.store.commit(new Command.SetStrongCopies(3));
-        api.store.commit(new Command.Identify(new ClusterId("00000000000000aa")));
         String admin =
                 "Authorization: Bearer "
                         + api.put("/v1/tokens/root", "{\"roles\":[\"admin\"]}")

@@ -10,13 +10,11 @@ import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.membership.ClockStatus;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.strong.register.Version;
-import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.await.Await;
@@ -71,10 +69,6 @@ class ChangesRouteTest {
 
     @Test
     void invalidFeedRequestIsRejectedWithAllowedValues() {
-        api.store.startAt(ClusterVersion.V0_2);
-        assertProblem(api.put("/v1/buckets/b", "{\"changes\":\"7d\"}"), 503, "upgrade.hold");
-        assertProblem(api.request("GET", "/v1/kv/b/k?wait=1s"), 503, "upgrade.hold");
-        api.store.startAt(ClusterVersion.V0_3);
         for (String changes : List.of("\"59m\"", "\"91d\"", "7", "true")) {
             assertProblem(
                     api.put("/v1/buckets/b", "{\"changes\":" + changes + "}"), 400, "1h to 90d");
@@ -252,15 +246,11 @@ class ChangesRouteTest {
     }
 
     @Test
-    void raisedRetentionKeepsFeedIdOnceClusterIsUpgraded() throws MalformedException {
-        api.store.startAt(ClusterVersion.V0_3);
+    void raisedRetentionKeepsFeedId() throws MalformedException {
         api.store.clusterMillis = TimeUnit.DAYS.toMillis(100);
-        long first = feedIdAfterSetting("1d");
-        long second = feedIdAfterSetting("2d");
-        assertThat(second).isNotEqualTo(first);
+        long feedId = feedIdAfterSetting("2d");
 
-        api.store.commit(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
-        assertThat(feedIdAfterSetting("7d")).isEqualTo(second);
+        assertThat(feedIdAfterSetting("7d")).isEqualTo(feedId);
         assertThat(
                         MetadataCodec.decodeState(MetadataCodec.encode(api.store.metadata()))
                                 .bucket("b")
@@ -269,7 +259,7 @@ class ChangesRouteTest {
 
         api.store.clusterMillis = Value.NO_TIME;
         assertProblem(api.put("/v1/buckets/b", "{\"changes\":\"9d\"}"), 503, "cluster time");
-        assertThat(feedIdAfterSetting("1d")).isNotEqualTo(second);
+        assertThat(feedIdAfterSetting("1d")).isNotEqualTo(feedId);
     }
 
     @Test

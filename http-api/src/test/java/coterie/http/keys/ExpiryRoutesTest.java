@@ -8,7 +8,6 @@ import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.TransactionRequest;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.Version;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
@@ -51,10 +50,6 @@ class ExpiryRoutesTest {
     @ParameterizedTest
     @ValueSource(strings = {"/v1/kv/b/k", "/v1/strong/b/k"})
     void expiryCountsFromClusterTimeAndATouchChangesIt(String key) {
-        api.store.startAt(ClusterVersion.V0_2);
-        assertProblem(api.put(key, "v", TTL), 503, "upgrade.hold");
-        assertProblem(api.put("/v1/buckets/b", "{\"ttl\":\"1h\"}"), 503, "upgrade.hold");
-        api.store.startAt(ClusterVersion.V0_3);
         api.store.clusterMillis = Value.NO_TIME;
         assertProblem(api.put(key, "v", TTL), 503, "cluster time");
         api.store.clusterMillis = NOW;
@@ -175,14 +170,5 @@ class ExpiryRoutesTest {
                 .extracting(result -> result.path("status").intValue())
                 .containsExactly(204, 400, 400, 200);
         assertThat(results.findValuesAsText("expiresAt")).containsExactly(IN_A_MINUTE, IN_A_MINUTE);
-    }
-
-    @Test
-    void mapsDoNotExpireUntilTheUpgradeIsFinal() {
-        api.store.startAt(ClusterVersion.V0_4);
-        String update = "{\"enable\":[\"a\"]}";
-        assertProblem(api.send("POST", "/v1/kv/b/k", update, TTL), 503, "expiry of a map");
-        api.put("/v1/buckets/b", "{\"ttl\":\"1h\"}");
-        assertProblem(api.send("POST", "/v1/kv/b/k", update), 409, "upgrade", "force");
     }
 }

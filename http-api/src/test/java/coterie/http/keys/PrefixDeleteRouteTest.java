@@ -9,9 +9,7 @@ import coterie.http.RawClient;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
-import coterie.ring.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
@@ -168,21 +166,6 @@ class PrefixDeleteRouteTest {
                 .isEqualTo("2");
         api.request("DELETE", "/v1/buckets/wide?forget=earlier-n");
         assertThat(api.store.metadata().buckets()).isEmpty();
-    }
-
-    @Test
-    void deletingPropertiesResetsThemWhileMemberRunsOldVersion() {
-        api.store.startAt(ClusterVersion.V0_2);
-        api.store.previousReleaseMembers = List.of(new NodeId("n3"));
-        api.put("/v1/buckets/b", "{\"w\":\"all\"}");
-
-        assertThat(api.request("DELETE", "/v1/buckets/b").status()).isEqualTo(204);
-        assertThat(api.request("DELETE", "/v1/buckets/never").status()).isEqualTo(204);
-
-        assertThat(api.request("GET", "/v1/buckets/b").json().get("w").asText())
-                .isEqualTo("quorum");
-        assertThat(api.store.metadata().buckets()).containsOnlyKeys("b");
-        assertThat(api.store.metadata().supports(ClusterVersion.V0_3)).isFalse();
     }
 
     @ParameterizedTest
