@@ -61,10 +61,6 @@ public final class MemberReports {
         public Topic(String name, Class<T> type) {
             this(name, type, TIMEOUT);
         }
-
-        public T read(String text) throws JsonProcessingException {
-            return JSON.readValue(text, type);
-        }
     }
 
     /**
@@ -212,7 +208,9 @@ public final class MemberReports {
         try {
             return new MemberResponse<>(
                     report.state(),
-                    report.state() == ReplicaState.OK ? topic.read(report.text()) : null);
+                    report.state() == ReplicaState.OK
+                            ? JSON.readValue(report.text(), topic.type())
+                            : null);
         } catch (JsonProcessingException _) {
             return new MemberResponse<>(ReplicaState.FAILED, null);
         }

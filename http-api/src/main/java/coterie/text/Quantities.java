@@ -3,6 +3,7 @@ package coterie.text;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,7 +26,7 @@ public final class Quantities {
                     "h", Duration.ofHours(1),
                     "d", Duration.ofDays(1));
 
-    private static final Duration MAX_DURATION = Duration.ofDays(36_500);
+    public static final Duration MAX_DURATION = Duration.ofDays(36_500);
 
     private Quantities() {}
 
@@ -57,6 +58,16 @@ public final class Quantities {
             throw new IllegalArgumentException("is too large");
         }
         return bytes.longValueExact();
+    }
+
+    /** Like {@link #parseDuration}, but empty if the text is invalid or out of this range. */
+    public static Optional<Duration> parseDurationBetween(String text, Duration min, Duration max) {
+        try {
+            return Optional.of(parseDuration(text))
+                    .filter(time -> time.compareTo(min) >= 0 && time.compareTo(max) <= 0);
+        } catch (IllegalArgumentException _) {
+            return Optional.empty();
+        }
     }
 
     /**

@@ -1,10 +1,9 @@
 package coterie.http.admin;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import coterie.advice.Advice;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.BucketProperties;
@@ -12,7 +11,6 @@ import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.text.Quantities;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -29,22 +27,22 @@ record AdviceQuery(Advice.Goal goal, @Nullable String bucket, boolean namesDelay
     private static final Pattern DECIMAL = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,9})?");
 
     static AdviceQuery parse(RequestTarget target, ClusterView cluster, Predicate<String> mayRead) {
-        Map<String, byte[]> parameters =
+        QueryParameters parameters =
                 target.parseAllowedParameters(Set.of("n", "after", "fresh", "reads", "bucket"));
         String bucket =
-                parameters.containsKey("bucket")
-                        ? parseBucket(text(parameters, "bucket", ""), mayRead)
+                parameters.has("bucket")
+                        ? parseBucket(parameters.text("bucket", ""), mayRead)
                         : null;
         BucketProperties properties =
                 bucket == null ? cluster.metadata().defaults() : cluster.metadata().bucket(bucket);
         return new AdviceQuery(
                 new Advice.Goal(
-                        ClusterRoutes.parseN(cluster, parameters.get("n"), properties),
-                        parseReadDelayMillis(text(parameters, "after", "0ms")),
-                        parsePercent("fresh", text(parameters, "fresh", "99")),
-                        parsePercent("reads", text(parameters, "reads", "50"))),
+                        ClusterRoutes.parseN(cluster, parameters, properties),
+                        parseReadDelayMillis(parameters.text("after", "0ms")),
+                        parsePercent(parameters, "fresh", "99"),
+                        parsePercent(parameters, "reads", "50")),
                 bucket,
-                parameters.containsKey("after"));
+                parameters.has("after"));
     }
 
     private static String parseBucket(String bucket, Predicate<String> mayRead) {
@@ -61,11 +59,6 @@ record AdviceQuery(Advice.Goal goal, @Nullable String bucket, boolean namesDelay
         return bucket;
     }
 
-    private static String text(Map<String, byte[]> parameters, String name, String defaultValue) {
-        byte[] value = parameters.get(name);
-        return value == null ? defaultValue : new String(value, UTF_8);
-    }
-
     private static long parseReadDelayMillis(String text) {
         try {
             Duration after = Quantities.parseDuration(text);
@@ -79,14 +72,11 @@ record AdviceQuery(Advice.Goal goal, @Nullable String bucket, boolean namesDelay
         }
     }
 
-    private static double parsePercent(String name, String text) {
+    private static double parsePercent(
+            QueryParameters parameters, String name, String defaultValue) {
+        String text = parameters.text(name, defaultValue);
         if (!DECIMAL.matcher(text).matches() || Double.parseDouble(text) > 100) {
-            throw RequestRejectedException.badRequest(
-                    "query parameter "
-                            + name
-                            + " is '"
-                            + text
-                            + "', but must be a percentage from 0 to 100, such as 99.9");
+            throw parameters.invalid(name, "a percentage from 0 to 100, such as 99.9");
         }
         return Double.parseDouble(text);
     }

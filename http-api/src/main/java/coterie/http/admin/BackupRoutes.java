@@ -1,5 +1,7 @@
 package coterie.http.admin;
 
+import static coterie.http.edge.RequestRejectedException.conflict;
+
 import coterie.http.admin.BackupAttempt.Step;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
@@ -240,10 +242,6 @@ public final class BackupRoutes {
 
     private static RequestRejectedException inProgress() {
         return conflict("a backup of this node is in progress");
-    }
-
-    private static RequestRejectedException conflict(String detail) {
-        return new RequestRejectedException(Problem.of(ProblemCode.CONFLICT, detail));
     }
 
     /**

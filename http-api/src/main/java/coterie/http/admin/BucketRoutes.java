@@ -1,7 +1,5 @@
 package coterie.http.admin;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.http.edge.BodyReader;
@@ -23,6 +21,7 @@ import coterie.replication.membership.metadata.Command;
 import coterie.storage.StoredRecord;
 import coterie.storage.version.Value;
 import coterie.text.Quantities;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,7 +44,9 @@ public final class BucketRoutes {
     private static final String PATH = "/v1/buckets/";
     private static final List<String> FIELDS =
             Stream.of(Name.values()).map(Json::enumLabel).toList();
-    private static final long MIN_FEED_RETENTION_MILLIS = 3_600_000;
+    private static final Duration MIN_FEED_RETENTION = Duration.ofHours(1);
+    private static final Duration MAX_FEED_RETENTION =
+            Duration.ofMillis(BucketProperties.MAX_CHANGES_MILLIS);
 
     private final ClusterView cluster;
     private final MetadataProposer proposer;
@@ -179,10 +180,9 @@ public final class BucketRoutes {
 
     /** Parses {@code forget=earlier-n}, which drops the bucket's record of previous N values. */
     private boolean dropsEarlierN(RequestTarget target) {
-        byte[] value = target.parseAllowedParameters(Set.of("forget")).get("forget");
-        if (value != null && !new String(value, UTF_8).equals("earlier-n")) {
-            throw RequestRejectedException.badRequest(
-                    "forget is '" + new String(value, UTF_8) + "', but must be earlier-n");
+        String value = target.parseAllowedParameters(Set.of("forget")).text("forget");
+        if (value != null && !value.equals("earlier-n")) {
+            throw HeaderValues.invalidValue("forget", value, "earlier-n");
         }
         return value != null;
     }
@@ -235,19 +235,11 @@ public final class BucketRoutes {
     /** Omitted properties take their defaults. */
     public static BucketProperties parseProperties(
             JsonNode document, BucketProperties defaults, int memberCount) {
-        for (Map.Entry<String, JsonNode> field : document.properties()) {
-            if (!FIELDS.contains(field.getKey())) {
-                throw RequestRejectedException.badRequest(
-                        "the body has '"
-                                + field.getKey()
-                                + "', but a bucket has only the properties "
-                                + FIELDS);
-            }
-        }
+        Json.requireOnlyFields(document, FIELDS);
 
         JsonNode n = document.get("n");
         if (n != null && !n.isInt()) {
-            throw invalidField("n", n, "a number from 1 to " + StoredRecord.MAX_REPLICA_COUNT);
+            throw Json.invalidField("n", n, "a number from 1 to " + StoredRecord.MAX_REPLICA_COUNT);
         }
         int replicas = n == null ? defaults.n() : n.intValue();
         ReplicaCount r = parseReplicaCount(document, "r", defaults.r());
@@ -273,7 +265,7 @@ public final class BucketRoutes {
         long feedRetentionMillis = parseFeedRetentionMillis(document.get("changes"));
         JsonNode overwrite = document.path("overwrite");
         if (!overwrite.isMissingNode() && !overwrite.isBoolean()) {
-            throw invalidField("overwrite", overwrite, "true or false");
+            throw Json.invalidField("overwrite", overwrite, "true or false");
         }
         try {
             // The random feed id is ignored if the bucket already has a feed.
@@ -296,16 +288,12 @@ public final class BucketRoutes {
         if (value == null || "none".equalsIgnoreCase(value.textValue())) {
             return 0;
         }
-        long millis;
-        try {
-            millis = Quantities.parseDuration(value.asText()).toMillis();
-        } catch (IllegalArgumentException _) {
-            millis = 0;
-        }
-        if (millis < MIN_FEED_RETENTION_MILLIS || millis > BucketProperties.MAX_CHANGES_MILLIS) {
-            throw invalidField("changes", value, "a duration from 1h to 90d, such as 7d, or none");
-        }
-        return millis;
+        return Quantities.parseDurationBetween(
+                        value.asText(), MIN_FEED_RETENTION, MAX_FEED_RETENTION)
+                .orElseThrow(() ->
+                        Json.invalidField(
+                                "changes", value, "a duration from 1h to 90d, such as 7d, or none"))
+                .toMillis();
     }
 
     private static ReplicaCount parseReplicaCount(
@@ -322,7 +310,7 @@ public final class BucketRoutes {
                 return symbolic;
             }
         }
-        throw invalidField(name, value, "a number from 1 to n, one, quorum or all");
+        throw Json.invalidField(name, value, "a number from 1 to n, one, quorum or all");
     }
 
     private static <E extends Enum<E>> E parseChoice(
@@ -337,12 +325,6 @@ public final class BucketRoutes {
             }
         }
         List<String> allowed = choices.stream().map(Json::enumLabel).toList();
-        throw invalidField(name, value, String.join(" or ", allowed));
-    }
-
-    private static RequestRejectedException invalidField(
-            String name, JsonNode value, String allowed) {
-        return RequestRejectedException.badRequest(
-                name + " is " + value + ", but must be " + allowed);
+        throw Json.invalidField(name, value, String.join(" or ", allowed));
     }
 }

@@ -7,6 +7,7 @@ import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Numbers;
 import coterie.http.edge.Problem;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.BucketProperties;
@@ -155,7 +156,7 @@ public record ClusterRoutes(
 
     /** Returns the primaries and fallbacks of a key. */
     public void preferenceList(HttpExchange exchange, RequestTarget target) {
-        Map<String, byte[]> parameters =
+        QueryParameters parameters =
                 target.parseAllowedParameters(Set.of("bucket", "key", "n", "region"));
         String bucketText = new String(required(parameters, "bucket"), StandardCharsets.UTF_8);
         String bucket = KeyPath.bucket(bucketText, 0, bucketText.length());
@@ -170,7 +171,7 @@ public record ClusterRoutes(
         }
         Ring ring = cluster.ring();
         PartitionId partition = ring.partitioner().of(Key.of(bucket, keyBytes));
-        int n = parseN(cluster, parameters.get("n"), cluster.metadata().bucket(bucket));
+        int n = parseN(cluster, parameters, cluster.metadata().bucket(bucket));
         String region = parseRegion(parameters);
         PreferenceList list =
                 region == null
@@ -185,22 +186,20 @@ public record ClusterRoutes(
                         names(list.fallbacks())));
     }
 
-    private @Nullable String parseRegion(Map<String, byte[]> parameters) {
-        byte[] name = parameters.get("region");
-        if (name == null) {
+    private @Nullable String parseRegion(QueryParameters parameters) {
+        String region = parameters.text("region");
+        if (region == null) {
             return null;
         }
-        String region = new String(name, StandardCharsets.UTF_8);
         Set<String> regions = cluster.metadata().membership().membersByRegion().keySet();
         if (!regions.contains(region)) {
-            throw RequestRejectedException.badRequest(
-                    "query parameter region is '" + region + "', but must be one of " + regions);
+            throw parameters.invalid("region", "one of " + regions);
         }
         return region;
     }
 
-    private static byte[] required(Map<String, byte[]> parameters, String name) {
-        byte[] value = parameters.get(name);
+    private static byte[] required(QueryParameters parameters, String name) {
+        byte[] value = parameters.values().get(name);
         if (value == null) {
             throw RequestRejectedException.badRequest("query parameter " + name + " is missing");
         }
@@ -208,16 +207,15 @@ public record ClusterRoutes(
     }
 
     /** Parses the query parameter n, or returns the default if it is absent. */
-    static int parseN(ClusterView cluster, byte @Nullable [] text, BucketProperties defaults) {
+    static int parseN(ClusterView cluster, QueryParameters parameters, BucketProperties defaults) {
         int members = cluster.eligibleOwnerCount();
-        if (text == null) {
+        String value = parameters.text("n");
+        if (value == null) {
             return Math.min(defaults.n(), members);
         }
-        String value = new String(text, StandardCharsets.UTF_8);
         int n = Numbers.parseNonNegative(value);
         if (n < 0) {
-            throw RequestRejectedException.badRequest(
-                    "query parameter n is '" + value + "', but must be a number");
+            throw parameters.invalid("n", "a number");
         }
         int maxN = Math.min(members, StoredRecord.MAX_REPLICA_COUNT);
         if (n < 1 || n > maxN) {

@@ -9,6 +9,7 @@ import coterie.http.edge.Json;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.membership.ClusterView;
@@ -28,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -39,7 +39,9 @@ import org.jspecify.annotations.Nullable;
  * {@code …/continue} and {@code …/accept-loss}.
  *
  * <p>Only the metadata log decides whether a change is accepted, because this node's metadata may
- * be stale. The local view is used only to check which members are reachable.
+ * be stale. The local view is used only to check which members are reachable. Commands are tried on
+ * it on a worker thread, because assigning the partitions of a large ring takes too long for an
+ * event loop.
  */
 public final class MemberRoutes {
 
@@ -87,37 +89,19 @@ public final class MemberRoutes {
 
         static ChangeOptions of(
                 HttpExchange exchange, RequestTarget target, Set<String> allowedParameters) {
-            Map<String, byte[]> parameters = target.parseAllowedParameters(allowedParameters);
-            boolean force = flag(parameters, "force");
+            QueryParameters parameters = target.parseAllowedParameters(allowedParameters);
+            boolean force = parameters.flag("force");
             return new ChangeOptions(
                     force,
-                    flag(parameters, ALLOW_FEWER_REPLICAS) || force,
-                    flag(parameters, ALLOW_BLOCKED) || force,
-                    flag(parameters, "dryRun"),
-                    members(parameters.get("without")),
+                    parameters.flag(ALLOW_FEWER_REPLICAS) || force,
+                    parameters.flag(ALLOW_BLOCKED) || force,
+                    parameters.flag("dryRun"),
+                    members(parameters.text("without")),
                     HeaderValues.timeoutNanos(exchange.headers()));
         }
 
-        private static Set<NodeId> members(byte @Nullable [] names) {
-            return names == null
-                    ? Set.of()
-                    : new TreeSet<>(parseMemberIds(new String(names, StandardCharsets.UTF_8)));
-        }
-
-        private static boolean flag(Map<String, byte[]> parameters, String name) {
-            byte[] bytes = parameters.get(name);
-            String text = bytes == null ? "false" : new String(bytes, StandardCharsets.UTF_8);
-            return switch (text) {
-                case "true" -> true;
-                case "false" -> false;
-                default ->
-                        throw RequestRejectedException.badRequest(
-                                "query parameter "
-                                        + name
-                                        + " is '"
-                                        + text
-                                        + "', but must be true or false");
-            };
+        private static Set<NodeId> members(@Nullable String names) {
+            return names == null ? Set.of() : new TreeSet<>(parseMemberIds(names));
         }
     }
 
@@ -183,8 +167,7 @@ public final class MemberRoutes {
                     if (change.parts().getFirst() instanceof RingChange.Remove
                             && !options.allowsBlocked()) {
                         ClusterMetadata before = cluster.metadata();
-                        tryLocally(
-                                exchange,
+                        exchange.runBlocking(
                                 () -> before.apply(command),
                                 result -> {
                                     rejectIfBlocked(result, options.without());
@@ -218,13 +201,11 @@ public final class MemberRoutes {
                 step.optionalMembers().containsAll(blockers)
                         ? "use --without " + names + " to skip them, "
                         : "";
-        throw new RequestRejectedException(
-                Problem.of(
-                        ProblemCode.CONFLICT,
-                        ("the removal would wait for %s, which this node cannot reach; start those"
-                                        + " members, remove them in the same change, %sor use"
-                                        + " --allow-blocked (allowBlocked=true) to begin anyway")
-                                .formatted(names, skipAdvice)));
+        throw RequestRejectedException.conflict(
+                ("the removal would wait for %s, which this node cannot reach; start those"
+                                + " members, remove them in the same change, %sor use"
+                                + " --allow-blocked (allowBlocked=true) to begin anyway")
+                        .formatted(names, skipAdvice));
     }
 
     /** Changes a member's weight or zone. An omitted attribute keeps its value. */
@@ -293,8 +274,7 @@ public final class MemberRoutes {
                     ClusterMetadata before = cluster.metadata();
                     PendingRingChange pending = before.membership().pendingChange();
                     if (pending == null || pending.isCancelled()) {
-                        throw new RequestRejectedException(
-                                Problem.of(ProblemCode.CONFLICT, "no ring change is in progress"));
+                        throw RequestRejectedException.conflict("no ring change is in progress");
                     }
                     proposeOrDryRun(
                             exchange,
@@ -307,14 +287,10 @@ public final class MemberRoutes {
 
     /** Gives up the lost data that the members report. */
     public void acceptLoss(HttpExchange exchange, RequestTarget target) {
-        byte[] parameter =
-                target.parseAllowedParameters(Set.of("epoch")).getOrDefault("epoch", new byte[0]);
-        String epoch = new String(parameter, StandardCharsets.UTF_8);
+        QueryParameters parameters = target.parseAllowedParameters(Set.of("epoch"));
+        String epoch = parameters.text("epoch", "");
         if (!epoch.matches("[1-9][0-9]{0,17}")) {
-            throw RequestRejectedException.badRequest(
-                    "query parameter epoch is '"
-                            + epoch
-                            + "', but must be the current epoch from /v1/cluster");
+            throw parameters.invalid("epoch", "the current epoch from /v1/cluster");
         }
         Command.AcceptLoss accept = new Command.AcceptLoss(new Epoch(Long.parseLong(epoch)));
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
@@ -382,10 +358,8 @@ public final class MemberRoutes {
         target.parseAllowedParameters(Set.of());
         NodeId id = parseMemberId(target.path(), target.path().lastIndexOf('/'));
         if (!requireMember(id).id().equals(cluster.self())) {
-            throw new RequestRejectedException(
-                    Problem.of(
-                            ProblemCode.CONFLICT,
-                            "this node is " + cluster.self() + "; send the request to " + id));
+            throw RequestRejectedException.conflict(
+                    "this node is " + cluster.self() + "; send the request to " + id);
         }
         BodyReader.read(
                 exchange,
@@ -458,8 +432,7 @@ public final class MemberRoutes {
                                 "the change has begun, but what it waits for",
                                 respond);
         // Both commands are tried first, so that a member that is needed lets nothing begin.
-        tryLocally(
-                exchange,
+        exchange.runBlocking(
                 () -> {
                     CommandResult begun = before.apply(command);
                     return begun.rejection() != null
@@ -492,19 +465,6 @@ public final class MemberRoutes {
                                                 storage))));
     }
 
-    /** Assigning the partitions of a large ring takes too long for an event loop. */
-    private static void tryLocally(
-            HttpExchange exchange,
-            Callable<CommandResult> commands,
-            Consumer<CommandResult> listener) {
-        exchange.context()
-                .owner()
-                .executeBlocking(commands, false)
-                .onComplete(
-                        result -> exchange.runOnEventLoop(() -> listener.accept(result)),
-                        failure -> exchange.runOnEventLoop(() -> exchange.handleFailure(failure)));
-    }
-
     private void proposeOrDryRun(
             HttpExchange exchange,
             Command command,
@@ -512,8 +472,7 @@ public final class MemberRoutes {
             ClusterMetadata before,
             PlanBuilder planBuilder) {
         if (options.dryRun()) {
-            tryLocally(
-                    exchange,
+            exchange.runBlocking(
                     () -> before.apply(command),
                     result -> respondToDryRun(exchange, result, planBuilder));
             return;
@@ -554,26 +513,18 @@ public final class MemberRoutes {
     private void rejectIfReachable(NodeId id, boolean force) {
         boolean isReachable = id.equals(cluster.self()) || cluster.isReachable(id);
         if (isReachable && !force && cluster.metadata().membership().member(id) != null) {
-            throw new RequestRejectedException(
-                    Problem.of(
-                            ProblemCode.CONFLICT,
-                            id
-                                    + " is reachable: use leave, so that it hands over its data, or"
-                                    + " use force to abandon its data"));
+            throw RequestRejectedException.conflict(
+                    id
+                            + " is reachable: use leave, so that it hands over its data, or"
+                            + " use force to abandon its data");
         }
     }
 
     private RingChange replacement(NodeId id, JsonNode document, boolean force) {
-        for (Map.Entry<String, JsonNode> field : document.properties()) {
-            if (!field.getKey().equals("by")) {
-                throw RequestRejectedException.badRequest(
-                        "the body has '" + field.getKey() + "', but may have only by");
-            }
-        }
+        Json.requireOnlyFields(document, List.of("by"));
         JsonNode by = document.get("by");
         if (by == null || !by.isTextual()) {
-            throw RequestRejectedException.badRequest(
-                    "by is " + by + ", but must be the id of the standby that takes over");
+            throw Json.invalidField("by", by, "the id of the standby that takes over");
         }
         NodeId standbyId;
         try {

@@ -6,7 +6,6 @@ import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
-import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.Health;
 import coterie.replication.membership.ClusterView;
@@ -230,16 +229,10 @@ public final class NodeRoutes {
      */
     public void ready(
             HttpExchange exchange, RequestTarget target, Consumer<HttpExchange> addHeaders) {
-        byte[] parameter = target.parseAllowedParameters(Set.of("healthy")).get("healthy");
-        String healthy =
-                parameter == null ? "false" : new String(parameter, StandardCharsets.UTF_8);
-        if (!healthy.equals("true") && !healthy.equals("false")) {
-            throw RequestRejectedException.badRequest(
-                    "healthy is '" + healthy + "', but must be true or false");
-        }
+        boolean needsHealth = target.parseAllowedParameters(Set.of("healthy")).flag("healthy");
         Health health = cluster.healthOf(cluster.self());
         String reason = gate.notReadyReason();
-        if (reason == null && healthy.equals("true") && health != Health.HEALTHY) {
+        if (reason == null && needsHealth && health != Health.HEALTHY) {
             reason = "the node's health is " + Json.enumLabel(health) + "; prefer another node";
         }
         if (gate.closedReason() == null) {

@@ -1,7 +1,5 @@
 package coterie.http.admin;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import coterie.advice.Advice;
 import coterie.advice.AvailabilityForecast;
 import coterie.advice.FaultTolerance;
@@ -10,6 +8,7 @@ import coterie.advice.WriteSample;
 import coterie.console.MemberReports.MemberResponse;
 import coterie.console.SafetyReport;
 import coterie.http.edge.HttpExchange;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.BucketProperties;
@@ -63,13 +62,13 @@ public record QuorumRoutes(ClusterView cluster, ClusterChanges changes, ReportRo
     }
 
     public void availability(HttpExchange exchange, RequestTarget target) {
-        Map<String, byte[]> parameters =
+        QueryParameters parameters =
                 target.parseAllowedParameters(Set.of("without", "zone", "region"));
         Outage healthy = healthyCluster();
         List<Member> members = members(healthy.metadata());
         SortedSet<NodeId> without = new TreeSet<>();
-        parameters.forEach((name, bytes) -> {
-            String value = new String(bytes, UTF_8);
+        for (String name : parameters.values().keySet()) {
+            String value = parameters.text(name, "");
             switch (name) {
                 case "zone" -> without.addAll(select(members, name, value, Member::zone));
                 case "region" -> without.addAll(select(members, name, value, Member::region));
@@ -84,7 +83,7 @@ public record QuorumRoutes(ClusterView cluster, ClusterChanges changes, ReportRo
                     }
                 }
             }
-        });
+        }
         List<NodeId> down =
                 members.stream()
                         .map(Member::id)

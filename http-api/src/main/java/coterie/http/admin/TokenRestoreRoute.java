@@ -7,8 +7,6 @@ import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
-import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
 import coterie.replication.membership.ClusterView;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -79,11 +77,9 @@ public record TokenRestoreRoute(
     }
 
     private static RequestRejectedException lockOut() {
-        return new RequestRejectedException(
-                Problem.of(
-                        ProblemCode.CONFLICT,
-                        "these tokens would lock you out; send the request with one of them that has the"
-                                + " role admin:*, or create an admin token first"));
+        return RequestRejectedException.conflict(
+                "these tokens would lock you out; send the request with one of them that has the"
+                        + " role admin:*, or create an admin token first");
     }
 
     private static boolean isAdmin(Credential credential) {

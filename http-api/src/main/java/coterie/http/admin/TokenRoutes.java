@@ -1,5 +1,7 @@
 package coterie.http.admin;
 
+import static coterie.http.edge.RequestRejectedException.conflict;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.document.TokensDocument;
 import coterie.http.document.TokensDocument.Holder;
@@ -10,7 +12,6 @@ import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.membership.ClusterView;
@@ -275,18 +276,14 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposer, Access
         return credentials;
     }
 
-    private static RequestRejectedException conflict(String detail) {
-        return new RequestRejectedException(Problem.of(ProblemCode.CONFLICT, detail));
-    }
-
     private static String name(RequestTarget target) {
         target.parseAllowedParameters(Set.of());
         String name = target.path().split("/", -1)[3];
         if (!Key.isValidName(name) || name.equals(Authentication.ROOT.name())) {
-            throw RequestRejectedException.badRequest(
-                    "the name is '"
-                            + name
-                            + "', but must be 1 to "
+            throw HeaderValues.invalidValue(
+                    "the name",
+                    name,
+                    "1 to "
                             + Key.MAX_BUCKET_LENGTH
                             + " of A-Za-z0-9._-, and not "
                             + Authentication.ROOT.name());

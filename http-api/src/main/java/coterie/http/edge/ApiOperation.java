@@ -1,7 +1,5 @@
 package coterie.http.edge;
 
-import java.util.Locale;
-
 /**
  * The operations of the API, each with its name in metrics and traces and the permission that it
  * requires.
@@ -77,6 +75,6 @@ public enum ApiOperation {
     }
 
     String label() {
-        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return Json.enumLabel(this);
     }
 }

@@ -8,6 +8,7 @@ import coterie.text.Quantities;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
     private static final Pattern RFC_3339 =
             Pattern.compile(
                     "(?i)\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d(\\.\\d{1,9})?(Z|[+-]\\d\\d:\\d\\d)");
-    private static final int MAX_QUOTED_LENGTH = 80;
+    private static final Duration MIN_TTL = Duration.ofMillis(BucketProperties.MIN_TTL_MILLIS);
     private static final int MAX_UNEXPECTED_BODY_BYTES = 4_096;
 
     /** Parses the headers of a write. */
@@ -76,16 +77,10 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
         if (text.equalsIgnoreCase("none")) {
             return 0;
         }
-        long millis;
-        try {
-            millis = Quantities.parseDuration(text).toMillis();
-        } catch (IllegalArgumentException _) {
-            millis = 0;
-        }
-        if (millis < BucketProperties.MIN_TTL_MILLIS) {
-            throw invalid(name, text, "a duration from 1s to 36500d, such as 30m, or none");
-        }
-        return millis;
+        return Quantities.parseDurationBetween(text, MIN_TTL, Quantities.MAX_DURATION)
+                .orElseThrow(() ->
+                        invalid(name, text, "a duration from 1s to 36500d, such as 30m, or none"))
+                .toMillis();
     }
 
     private static long parseTime(CharSequence name, String text) {
@@ -107,12 +102,7 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
 
     private static RequestRejectedException invalid(
             CharSequence name, String text, String allowed) {
-        return HeaderValues.invalidValue(
-                name,
-                text.length() > MAX_QUOTED_LENGTH
-                        ? text.substring(0, MAX_QUOTED_LENGTH) + "…"
-                        : text,
-                allowed);
+        return HeaderValues.invalidValue(name, HeaderValues.abbreviate(text), allowed);
     }
 
     /** Rejects the headers in a request on which they would have no effect. */

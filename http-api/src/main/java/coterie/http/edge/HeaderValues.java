@@ -20,6 +20,9 @@ public final class HeaderValues {
     /** The value at which parsing saturates. It is above every allowed range. */
     private static final int SATURATED_VALUE = 1_000_000_000;
 
+    /** The maximum length of invalid input that an error message quotes. */
+    private static final int MAX_QUOTED_LENGTH = 80;
+
     private HeaderValues() {}
 
     /**
@@ -69,24 +72,24 @@ public final class HeaderValues {
     /** Parses a decimal integer, saturating at {@link #SATURATED_VALUE}. */
     public static int parseInt(CharSequence header, String text, String allowed) {
         boolean negative = text.startsWith("-");
-        int value = 0;
-        for (int i = negative ? 1 : 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c < '0' || c > '9') {
-                throw invalidValue(header, text, allowed);
-            }
-            value = value >= SATURATED_VALUE / 10 ? SATURATED_VALUE : value * 10 + (c - '0');
-        }
-        if (text.length() == (negative ? 1 : 0)) {
+        int value = Numbers.parseNonNegative(negative ? text.substring(1) : text);
+        if (value < 0) {
             throw invalidValue(header, text, allowed);
         }
-        return negative ? -value : value;
+        return (negative ? -1 : 1) * Math.min(value, SATURATED_VALUE);
     }
 
     public static RequestRejectedException invalidValue(
             CharSequence header, String text, String allowed) {
         return RequestRejectedException.badRequest(
                 header + " is '" + text + "', but must be " + allowed);
+    }
+
+    /** Shortens a client's input for an error message. */
+    public static String abbreviate(String text) {
+        return text.length() > MAX_QUOTED_LENGTH
+                ? text.substring(0, MAX_QUOTED_LENGTH) + "…"
+                : text;
     }
 
     /** Whether {@code If-None-Match} lists this entity tag. */

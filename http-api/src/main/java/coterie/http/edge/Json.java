@@ -15,11 +15,16 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Serializes small JSON documents, and parses and validates JSON text. */
 public final class Json {
@@ -127,6 +132,38 @@ public final class Json {
             throw RequestRejectedException.badRequest("the body must be a JSON object");
         }
         return tree;
+    }
+
+    /** Rejects a body that has any other field. */
+    public static void requireOnlyFields(JsonNode body, List<String> allowed) {
+        for (Map.Entry<String, JsonNode> field : body.properties()) {
+            if (!allowed.contains(field.getKey())) {
+                throw RequestRejectedException.badRequest(
+                        "the body has '" + field.getKey() + "', but may have only " + allowed);
+            }
+        }
+    }
+
+    /** Returns a field that must be a string, not blank and without control characters. */
+    public static String printableText(JsonNode body, String name, int maxLength) {
+        String text = Objects.requireNonNullElse(body.path(name).textValue(), "");
+        if (text.isBlank()
+                || text.length() > maxLength
+                || text.chars().anyMatch(Character::isISOControl)
+                || !StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+            throw invalidField(
+                    name,
+                    body.get(name),
+                    "a string of 1 to " + maxLength + " characters without control characters");
+        }
+        return text;
+    }
+
+    /** The rejection of a field's value. */
+    public static RequestRejectedException invalidField(
+            String name, @Nullable JsonNode value, String allowed) {
+        return RequestRejectedException.badRequest(
+                name + " is " + value + ", but must be " + allowed);
     }
 
     /** The spelling of an enum constant in documents, such as {@code hand-over}. */

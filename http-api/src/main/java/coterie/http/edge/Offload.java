@@ -1,7 +1,9 @@
 package coterie.http.edge;
 
 import coterie.storage.memory.Quota;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -21,6 +23,27 @@ public final class Offload {
     private static final int RENDERED_COPIES = 3;
 
     private Offload() {}
+
+    /**
+     * Reads a body and parses it. It counts against the client's quota until the callback releases
+     * its reader.
+     */
+    public static <T> void readAndParse(
+            HttpExchange exchange,
+            int limitBytes,
+            Function<byte[], T> parser,
+            BiConsumer<T, BodyReader> onParsed) {
+        BodyReader.readAndRetain(
+                exchange,
+                limitBytes,
+                (bytes, body) ->
+                        parse(
+                                exchange,
+                                body,
+                                bytes.length,
+                                () -> parser.apply(bytes),
+                                parsed -> onParsed.accept(parsed, body)));
+    }
 
     /**
      * Parses a body. Must be called on the event loop.

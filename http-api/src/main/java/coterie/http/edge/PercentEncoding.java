@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
-import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HexFormat;
 
 /**
  * The percent-encoding of keys. In a request target, each {@code %XX} is one byte, and every other
@@ -15,7 +15,7 @@ import java.util.Arrays;
  */
 public final class PercentEncoding {
 
-    private static final char[] HEX = "0123456789ABCDEF".toCharArray();
+    private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     private PercentEncoding() {}
 
@@ -32,12 +32,12 @@ public final class PercentEncoding {
         for (int i = from; i < to; i++) {
             char c = text.charAt(i);
             if (c == '%') {
-                int value =
-                        i + 2 < to ? (hex(text.charAt(i + 1)) << 4) | hex(text.charAt(i + 2)) : -1;
-                if (value < 0) {
+                if (i + 2 >= to
+                        || !HexFormat.isHexDigit(text.charAt(i + 1))
+                        || !HexFormat.isHexDigit(text.charAt(i + 2))) {
                     throw malformed(subject, text.substring(i, Math.min(i + 3, to)));
                 }
-                bytes[length++] = (byte) value;
+                bytes[length++] = (byte) HexFormat.fromHexDigits(text, i + 1, i + 3);
                 i += 2;
             } else {
                 bytes[length++] = (byte) c;
@@ -73,11 +73,7 @@ public final class PercentEncoding {
 
     /** Encodes for documents: only {@code %} and invalid UTF-8 become {@code %XX}. */
     public static String encode(byte[] bytes) {
-        CharsetDecoder decoder =
-                StandardCharsets.UTF_8
-                        .newDecoder()
-                        .onMalformedInput(CodingErrorAction.REPORT)
-                        .onUnmappableCharacter(CodingErrorAction.REPORT);
+        CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         ByteBuffer in = ByteBuffer.wrap(bytes);
         CharBuffer out = CharBuffer.allocate(bytes.length);
         StringBuilder text = new StringBuilder(bytes.length + 8);
@@ -125,21 +121,7 @@ public final class PercentEncoding {
     }
 
     private static void appendByte(byte b, StringBuilder text) {
-        text.append('%').append(HEX[(b >> 4) & 0xF]).append(HEX[b & 0xF]);
-    }
-
-    /**
-     * The digit's value, or -1 if it is invalid. A byte that is combined from an invalid digit is
-     * then negative too.
-     */
-    private static int hex(char c) {
-        if (c >= '0' && c <= '9') {
-            return c - '0';
-        }
-        if (c >= 'a' && c <= 'f') {
-            return c - 'a' + 10;
-        }
-        return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
+        HEX.toHexDigits(text.append('%'), b);
     }
 
     private static RequestRejectedException malformed(String subject, String invalidEscape) {

@@ -19,6 +19,10 @@ public final class RequestRejectedException extends RuntimeException {
         return new RequestRejectedException(Problem.badRequest(detail));
     }
 
+    public static RequestRejectedException conflict(String detail) {
+        return new RequestRejectedException(Problem.of(ProblemCode.CONFLICT, detail));
+    }
+
     public Problem problem() {
         return problem;
     }

@@ -38,9 +38,9 @@ public record RequestTarget(String path, String query) {
      * @throws RequestRejectedException if a name is not allowed or is repeated, or an escape is
      *     malformed
      */
-    public Map<String, byte[]> parseAllowedParameters(Set<String> allowedNames) {
+    public QueryParameters parseAllowedParameters(Set<String> allowedNames) {
         if (query.isEmpty()) {
-            return Map.of();
+            return QueryParameters.NONE;
         }
         Map<String, byte[]> parameters = new LinkedHashMap<>();
         for (String part : query.replace('+', ' ').split("&", -1)) {
@@ -73,6 +73,6 @@ public record RequestTarget(String path, String query) {
                         "query parameter '" + name + "' is given twice");
             }
         }
-        return parameters;
+        return new QueryParameters(parameters);
     }
 }

@@ -130,7 +130,7 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
             if (result.written() != null) {
                 json.writeBooleanField("partial", true);
             }
-            json.writeStringField("partialRead", KeyResult.label(result.partialRead()));
+            json.writeStringField("partialRead", Json.enumLabel(result.partialRead()));
         }
         if (result.context() != null) {
             json.writeStringField("context", result.context());

@@ -51,23 +51,17 @@ public record BatchRoute(
         RequestHeaders.rejectSingleKeyHeaders(exchange.headers(), "a batch");
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         boolean isNdjson = isNdjson(exchange);
-        BodyReader.readAndRetain(
+        Batch batch = new Batch(this, exchange);
+        Offload.readAndParse(
                 exchange,
                 MAX_BYTES,
-                (bytes, body) -> {
-                    Batch batch = new Batch(this, exchange);
-                    Offload.parse(
-                            exchange,
-                            body,
-                            bytes.length,
-                            () ->
-                                    BatchSplitter.split(bytes, isNdjson).stream()
-                                            .map(slice -> batch.parse(bytes, slice))
-                                            .toList(),
-                            requests -> {
-                                batch.addAll(requests);
-                                batch.run(timeoutNanos, isNdjson, body);
-                            });
+                bytes ->
+                        BatchSplitter.split(bytes, isNdjson).stream()
+                                .map(slice -> batch.parse(bytes, slice))
+                                .toList(),
+                (requests, body) -> {
+                    batch.addAll(requests);
+                    batch.run(timeoutNanos, isNdjson, body);
                 });
     }
 

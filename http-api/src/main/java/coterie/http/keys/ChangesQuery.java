@@ -1,10 +1,8 @@
 package coterie.http.keys;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.KeyPath;
-import coterie.http.edge.Numbers;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.http.edge.ServerSentEvents;
@@ -14,8 +12,6 @@ import coterie.storage.ChangeFilter;
 import coterie.storage.binary.MalformedException;
 import io.vertx.core.MultiMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -42,18 +38,11 @@ final class ChangesQuery {
                         name + " does not apply to a change feed, which always reads a majority");
             }
         }
-        Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
+        QueryParameters parameters = target.parseAllowedParameters(PARAMETERS);
         ChangeFilter filter = filter(KeyPath.bucket(target.path()), parameters, partitions);
-        String limitText = text(parameters, "limit", Integer.toString(FeedRequest.MAX_EVENTS));
-        int limit = Numbers.parseNonNegative(limitText);
-        if (limit < 1 || limit > FeedRequest.MAX_EVENTS) {
-            throw HeaderValues.invalidValue(
-                    "query parameter limit",
-                    limitText,
-                    "a number from 1 to " + FeedRequest.MAX_EVENTS);
-        }
+        int limit = parameters.number("limit", 1, FeedRequest.MAX_EVENTS, FeedRequest.MAX_EVENTS);
         String lastEventId = HeaderValues.singleValue(headers, ServerSentEvents.LAST_EVENT_ID);
-        String since = lastEventId != null ? lastEventId : text(parameters, "since", "start");
+        String since = lastEventId != null ? lastEventId : parameters.text("since", "start");
         return new FeedRequest(
                 filter,
                 since.equals("start") || since.equals("now") ? null : cursor(since, filter),
@@ -63,32 +52,19 @@ final class ChangesQuery {
                 HeaderValues.timeoutNanos(headers));
     }
 
-    private static String text(Map<String, byte[]> parameters, String name, String defaultValue) {
-        byte[] value = parameters.get(name);
-        return value == null ? defaultValue : new String(value, UTF_8);
-    }
-
-    private static ChangeFilter filter(
-            String bucket, Map<String, byte[]> parameters, int partitions) {
-        String strong = text(parameters, "strong", "false");
-        if (!strong.equals("true") && !strong.equals("false")) {
-            throw HeaderValues.invalidValue("query parameter strong", strong, "true or false");
-        }
-        String partText = text(parameters, "part", "1/1");
-        Matcher matcher = PART.matcher(partText);
+    private static ChangeFilter filter(String bucket, QueryParameters parameters, int partitions) {
+        boolean isStrong = parameters.flag("strong");
+        Matcher matcher = PART.matcher(parameters.text("part", "1/1"));
         int part = matcher.matches() ? Integer.parseInt(matcher.group(1)) : 0;
         int parts = part == 0 ? 0 : Integer.parseInt(matcher.group(2));
         if (part < 1 || part > parts || parts > partitions) {
-            throw HeaderValues.invalidValue(
-                    "query parameter part",
-                    partText,
-                    "I/K, such as 2/8, with I from 1 to K and K from 1 to " + partitions);
+            throw parameters.invalid(
+                    "part", "I/K, such as 2/8, with I from 1 to K and K from 1 to " + partitions);
         }
         return new ChangeFilter(
                 bucket,
-                strong.equals("true"),
-                Objects.requireNonNullElse(
-                        ListRoute.parseKeyParameter(parameters, "prefix"), new byte[0]),
+                isStrong,
+                ListRoute.parsePrefix(parameters),
                 (part - 1) * partitions / parts,
                 part * partitions / parts);
     }

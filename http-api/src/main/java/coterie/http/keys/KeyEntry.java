@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.edge.Expiry;
+import coterie.http.edge.HeaderValues;
 import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.PercentEncoding;
@@ -48,9 +49,6 @@ final class KeyEntry {
                     "expiresAt");
 
     private static final List<String> VALUE_FIELDS = List.of("json", "text", "base64", "delete");
-
-    /** The maximum length of invalid input that an error message quotes. */
-    private static final int MAX_QUOTED_LENGTH = 80;
 
     private final String location;
     private final Map<String, String> fields = new HashMap<>();
@@ -293,11 +291,7 @@ final class KeyEntry {
     }
 
     static String quote(String text) {
-        return "'"
-                + (text.length() > MAX_QUOTED_LENGTH
-                        ? text.substring(0, MAX_QUOTED_LENGTH) + "…"
-                        : text)
-                + "'";
+        return "'" + HeaderValues.abbreviate(text) + "'";
     }
 
     RequestRejectedException invalid(String name, String actual, String rule) {

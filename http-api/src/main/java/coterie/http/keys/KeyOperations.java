@@ -132,13 +132,11 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
         boolean usesBucketTtl =
                 !isForced && bucket.ttlMillis() != 0 && expiry.equals(Expiry.BUCKET_DEFAULT);
         if (!isForced && bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS) {
-            throw new RequestRejectedException(
-                    Problem.of(
-                            ProblemCode.CONFLICT,
-                            "the bucket '"
-                                    + key.bucket()
-                                    + "' has last-write-wins, which does not apply to maps;"
-                                    + " remove the property, or force the update"));
+            throw RequestRejectedException.conflict(
+                    "the bucket '"
+                            + key.bucket()
+                            + "' has last-write-wins, which does not apply to maps;"
+                            + " remove the property, or force the update");
         }
         if (usesBucketTtl || !expiry.equals(Expiry.BUCKET_DEFAULT)) {
             update = update.expiringAt(expiry.resolve(cluster, key.bucket()));
@@ -231,7 +229,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                                     + key
                                                     + (read.siblings().hasMapEntries()
                                                             ? "' is a map: send the expiry with an update (POST)"
-                                                            : "' has siblings that a touch cannot renew: write the key")));
+                                                            : "' has siblings that a touch cannot renew")));
             case WriteOutcome.Rejected rejected ->
                     KeyResult.failed(key, FailureMapper.problem(key, rejected.reason(), action));
             case Failure failure -> {

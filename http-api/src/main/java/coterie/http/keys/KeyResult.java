@@ -77,13 +77,4 @@ record KeyResult(
     static int countSiblings(Siblings siblings) {
         return (siblings.isAbsent() || siblings.hasMapEntries()) ? 0 : siblings.values().size();
     }
-
-    /** The value of {@code Coterie-Partial-Read}. */
-    static String label(PartialRead read) {
-        return switch (read) {
-            case SOME_PRIMARIES -> "some-primaries";
-            case ONLY_FALLBACKS -> "only-fallbacks";
-            case NO_QUORUM -> "no-quorum";
-        };
-    }
 }

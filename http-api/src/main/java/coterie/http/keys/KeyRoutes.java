@@ -9,6 +9,7 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.KeyPath;
 import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.http.edge.Use;
@@ -21,8 +22,6 @@ import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import io.vertx.core.http.HttpHeaders;
-import java.nio.charset.StandardCharsets;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -56,8 +55,8 @@ public final class KeyRoutes {
         RequestHeaders options =
                 keyOperations.parseOptions(exchange, key.bucket(), RequestKind.READ);
         ContextTokens.ClientContext context = decodeContext(key, options);
-        Map<String, byte[]> parameters = target.parseAllowedParameters(READ_PARAMETERS);
-        byte[] replica = parameters.get("replica");
+        QueryParameters parameters = target.parseAllowedParameters(READ_PARAMETERS);
+        String replica = parameters.text("replica");
         long waitNanos = Watches.waitNanos(parameters);
         if (waitNanos > 0 && replica != null) {
             throw RequestRejectedException.badRequest("wait cannot be combined with replica");
@@ -76,12 +75,11 @@ public final class KeyRoutes {
             if (options.isSession()) {
                 throw RequestHeaders.sessionNotSupported("?replica=");
             }
-            String name = new String(replica, StandardCharsets.UTF_8);
             keyOperations
                     .store()
                     .readReplica(
                             key,
-                            member(name),
+                            member(replica),
                             options.timeoutNanos(),
                             outcome -> respondOnLoop(exchange, key, options, outcome));
             return;
@@ -173,9 +171,7 @@ public final class KeyRoutes {
     public void put(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parseAllowedParameters(Set.of());
-        RequestHeaders options =
-                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
-        rejectConditions(exchange);
+        RequestHeaders options = parseWriteOptions(exchange, key);
         ContextTokens.ClientContext context = decodeContext(key, options);
         Expiry expiry = Expiry.of(exchange.headers());
         contentReader.read(
@@ -194,53 +190,37 @@ public final class KeyRoutes {
     /** Updates a map. */
     public void post(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
-        boolean isForced =
-                RangeQuery.parseBooleanParameter(
-                        target.parseAllowedParameters(Set.of("force")), "force");
-        RequestHeaders options =
-                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
-        rejectConditions(exchange);
+        boolean isForced = target.parseAllowedParameters(Set.of("force")).flag("force");
+        RequestHeaders options = parseWriteOptions(exchange, key);
         ContextTokens.ClientContext context = decodeContext(key, options);
         String requestId = StrongKeyHeaders.requestId(exchange.headers());
         Expiry expiry = Expiry.of(exchange.headers());
-        BodyReader.readAndRetain(
+        Offload.readAndParse(
                 exchange,
                 MapUpdateBody.maxBytes(contentReader.maxValueBytes()),
-                (json, body) ->
-                        Offload.parse(
-                                exchange,
-                                body,
-                                json.length,
-                                () ->
-                                        keyOperations.parseMapUpdate(
-                                                key,
-                                                json,
-                                                requestId,
-                                                contentReader.maxValueBytes(),
-                                                expiry,
-                                                isForced),
-                                update -> write(exchange, key, update, context, options, body)));
+                json ->
+                        keyOperations.parseMapUpdate(
+                                key,
+                                json,
+                                requestId,
+                                contentReader.maxValueBytes(),
+                                expiry,
+                                isForced),
+                (update, body) -> write(exchange, key, update, context, options, body));
     }
 
     /** Replaces all values of a key, whatever the limits on siblings and maps. */
     public void restore(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parseAllowedParameters(Set.of());
-        RequestHeaders options =
-                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
-        rejectConditions(exchange);
+        RequestHeaders options = parseWriteOptions(exchange, key);
         ContextTokens.ClientContext context = decodeContext(key, options);
         int maxValueBytes = contentReader.maxValueBytes();
-        BodyReader.readAndRetain(
+        Offload.readAndParse(
                 exchange,
                 RestoreBody.maxBodyBytes(maxValueBytes),
-                (json, body) ->
-                        Offload.parse(
-                                exchange,
-                                body,
-                                json.length,
-                                () -> RestoreBody.parse(json, maxValueBytes),
-                                restore -> write(exchange, key, restore, context, options, body)));
+                json -> RestoreBody.parse(json, maxValueBytes),
+                (restore, body) -> write(exchange, key, restore, context, options, body));
     }
 
     /** Changes a value's expiry. */
@@ -249,9 +229,7 @@ public final class KeyRoutes {
         target.parseAllowedParameters(Set.of());
         // Unlike other writes, a touch rejects an invalid R.
         var _ = keyOperations.parseOptions(exchange, key.bucket(), RequestKind.READ);
-        RequestHeaders options =
-                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
-        rejectConditions(exchange);
+        RequestHeaders options = parseWriteOptions(exchange, key);
         ContextTokens.ClientContext context = decodeContext(key, options);
         KeyWrite touch =
                 new KeyWrite.Touch(
@@ -263,9 +241,7 @@ public final class KeyRoutes {
     public void delete(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
         target.parseAllowedParameters(Set.of());
-        RequestHeaders options =
-                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
-        rejectConditions(exchange);
+        RequestHeaders options = parseWriteOptions(exchange, key);
         write(exchange, key, KeyWrite.Store.DELETE, decodeContext(key, options), options, null);
     }
 
@@ -333,7 +309,9 @@ public final class KeyRoutes {
         return ContextTokens.decodeOptional(key, options.context(), RequestHeaders.CONTEXT);
     }
 
-    private static void rejectConditions(HttpExchange exchange) {
+    private RequestHeaders parseWriteOptions(HttpExchange exchange, Key key) {
+        RequestHeaders options =
+                keyOperations.parseOptions(exchange, key.bucket(), RequestKind.WRITE);
         boolean hasIfMatch = exchange.headers().contains(HttpHeaders.IF_MATCH);
         if (hasIfMatch || exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)) {
             String name = hasIfMatch ? "If-Match" : "If-None-Match";
@@ -343,5 +321,6 @@ public final class KeyRoutes {
                             + exchange.headers().get(name)
                             + "', but only strong keys, under /v1/strong, support conditional writes");
         }
+        return options;
     }
 }

@@ -6,9 +6,9 @@ import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
 import coterie.http.edge.KeyPath;
-import coterie.http.edge.Numbers;
 import coterie.http.edge.Offload;
 import coterie.http.edge.PercentEncoding;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.http.edge.Use;
@@ -23,7 +23,6 @@ import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.KeyRange;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -92,7 +91,7 @@ public final class ListRoute {
             BiConsumer<ListRequest, Consumer<ListOutcome>> listKeys,
             BiConsumer<RangeRequest, Consumer<RangeOutcome>> readRange) {
         String bucket = use.bucket();
-        Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
+        QueryParameters parameters = target.parseAllowedParameters(PARAMETERS);
         KeyRange range = RangeQuery.parse(bucket, parameters, cluster.ring().partitioner());
         byte[] prefix = range == null ? NO_PREFIX : range.prefix();
         exchange.telemetry()
@@ -107,9 +106,7 @@ public final class ListRoute {
                     options.overlaps() ? request.overlapping() : request,
                     outcome -> respond(exchange, outcome));
         } else {
-            int limit =
-                    parseLimit(
-                            parameters.get("limit"), DEFAULT_RANGE_LIMIT, RangeRequest.MAX_LIMIT);
+            int limit = parameters.number("limit", 1, RangeRequest.MAX_LIMIT, DEFAULT_RANGE_LIMIT);
             RangeRequest request =
                     new RangeRequest(
                             range,
@@ -159,23 +156,26 @@ public final class ListRoute {
 
     /** The page that the query parameters select. */
     ListRequest parseListRequest(
-            Map<String, byte[]> parameters, String bucket, RequestHeaders options) {
-        byte[] prefix = parseKeyParameter(parameters, "prefix");
+            QueryParameters parameters, String bucket, RequestHeaders options) {
         return new ListRequest(
                 bucket,
-                prefix == null ? NO_PREFIX : prefix,
+                parsePrefix(parameters),
                 parseKeyParameter(parameters, "after"),
                 Math.min(
                         maxKeys,
-                        parseLimit(parameters.get("limit"), DEFAULT_LIMIT, ListRequest.MAX_LIMIT)),
+                        parameters.number("limit", 1, ListRequest.MAX_LIMIT, DEFAULT_LIMIT)),
                 options.n(),
                 options.requiredReplicas(),
                 options.kind(),
                 options.timeoutNanos());
     }
 
-    static byte @Nullable [] parseKeyParameter(Map<String, byte[]> parameters, String name) {
-        byte[] text = parameters.get(name);
+    static byte[] parsePrefix(QueryParameters parameters) {
+        return Objects.requireNonNullElse(parseKeyParameter(parameters, "prefix"), NO_PREFIX);
+    }
+
+    static byte @Nullable [] parseKeyParameter(QueryParameters parameters, String name) {
+        byte[] text = parameters.values().get(name);
         if (text == null) {
             return null;
         }
@@ -190,22 +190,6 @@ public final class ListRoute {
                             + Key.MAX_KEY_BYTES);
         }
         return key;
-    }
-
-    private static int parseLimit(byte @Nullable [] text, int defaultLimit, int maxLimit) {
-        if (text == null) {
-            return defaultLimit;
-        }
-        String value = new String(text, StandardCharsets.UTF_8);
-        int limit = Numbers.parseNonNegative(value);
-        if (limit < 1 || limit > maxLimit) {
-            throw RequestRejectedException.badRequest(
-                    "query parameter limit is '"
-                            + value
-                            + "', but must be a number from 1 to "
-                            + maxLimit);
-        }
-        return limit;
     }
 
     /** Any thread may call it. */

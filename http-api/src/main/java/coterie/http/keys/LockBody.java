@@ -7,12 +7,9 @@ import coterie.http.edge.RequestRejectedException;
 import coterie.replication.strong.lock.LockName;
 import coterie.replication.strong.lock.LockRequest.Acquire;
 import coterie.text.Quantities;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /** Parses the body of a lock request. */
 final class LockBody {
@@ -31,7 +28,7 @@ final class LockBody {
         JsonNode document = document(body, List.of("owner", "ttl", "wait"));
         return new Acquire(
                 name,
-                owner(document.get("owner")),
+                Json.printableText(document, "owner", Acquire.MAX_OWNER_LENGTH),
                 parseDuration("ttl", document, DEFAULT_TTL, Acquire.MIN_TTL, Acquire.MAX_TTL),
                 parseDuration("wait", document, NO_WAIT, Duration.ZERO, Acquire.MAX_WAIT));
     }
@@ -66,55 +63,21 @@ final class LockBody {
 
     private static JsonNode document(byte[] body, List<String> allowedFields) {
         JsonNode document = Json.parseObject(body);
-        for (Map.Entry<String, JsonNode> field : document.properties()) {
-            if (!allowedFields.contains(field.getKey())) {
-                throw RequestRejectedException.badRequest(
-                        "the body has '"
-                                + field.getKey()
-                                + "', but may have only "
-                                + allowedFields);
-            }
-        }
+        Json.requireOnlyFields(document, allowedFields);
         return document;
-    }
-
-    private static String owner(@Nullable JsonNode value) {
-        String owner = value != null && value.isTextual() ? value.textValue() : "";
-        if (owner.isBlank()
-                || owner.length() > Acquire.MAX_OWNER_LENGTH
-                || owner.chars().anyMatch(Character::isISOControl)
-                || !StandardCharsets.UTF_8.newEncoder().canEncode(owner)) {
-            throw RequestRejectedException.badRequest(
-                    "owner is "
-                            + value
-                            + ", but must be a string of 1 to "
-                            + Acquire.MAX_OWNER_LENGTH
-                            + " characters without control characters");
-        }
-        return owner;
     }
 
     private static Duration parseDuration(
             String name, JsonNode document, JsonNode defaultValue, Duration min, Duration max) {
         JsonNode value = Objects.requireNonNullElse(document.get(name), defaultValue);
-        Duration time = null;
-        try {
-            time = value.isTextual() ? Quantities.parseDuration(value.textValue()) : null;
-        } catch (IllegalArgumentException e) {
-            // A malformed duration gets the same error as one that is out of range.
-        }
-        if (time == null || time.compareTo(min) < 0 || time.compareTo(max) > 0) {
-            throw RequestRejectedException.badRequest(
-                    name
-                            + " is "
-                            + value
-                            + ", but must be a duration from \""
-                            + formatDuration(min)
-                            + "\" to \""
-                            + formatDuration(max)
-                            + "\"");
-        }
-        return time;
+        String allowed =
+                "a duration from \""
+                        + formatDuration(min)
+                        + "\" to \""
+                        + formatDuration(max)
+                        + "\"";
+        return Quantities.parseDurationBetween(value.asText(), min, max)
+                .orElseThrow(() -> Json.invalidField(name, value, allowed));
     }
 
     static String formatDuration(Duration time) {

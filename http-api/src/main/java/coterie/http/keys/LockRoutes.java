@@ -84,9 +84,7 @@ public final class LockRoutes {
 
     public void release(HttpExchange exchange, RequestTarget target) {
         LockName name = parseNameAndAuthorize(exchange, target, Grant.Role.WRITE);
-        byte[] token =
-                target.parseAllowedParameters(Set.of("token")).getOrDefault("token", new byte[0]);
-        String text = new String(token, StandardCharsets.UTF_8);
+        String text = target.parseAllowedParameters(Set.of("token")).text("token", "");
         submit(
                 exchange,
                 new LockRequest.Release(name, LockBody.parseToken(text)),

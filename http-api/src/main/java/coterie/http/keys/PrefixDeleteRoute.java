@@ -9,6 +9,7 @@ import coterie.http.edge.KeyPath;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
@@ -91,9 +92,9 @@ public record PrefixDeleteRoute(
 
     private ListRequest parseListRequest(
             RequestTarget target, String bucket, RequestHeaders options) {
-        Map<String, byte[]> parameters = target.parseAllowedParameters(PARAMETERS);
+        QueryParameters parameters = target.parseAllowedParameters(PARAMETERS);
         ListRequest page = listRoute.parseListRequest(parameters, bucket, options);
-        if (!RangeQuery.parseBooleanParameter(parameters, "all") && page.prefix().length == 0) {
+        if (!parameters.flag("all") && page.prefix().length == 0) {
             throw RequestRejectedException.badRequest(
                     "the prefix is empty: give a prefix, or all=true to delete every key of '"
                             + bucket

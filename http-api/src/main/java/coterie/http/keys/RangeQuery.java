@@ -1,16 +1,12 @@
 package coterie.http.keys;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import coterie.http.edge.Numbers;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.RequestRejectedException;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.KeyRange;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the query parameters of a range read, which is a listing with {@code values=true}. */
@@ -27,18 +23,16 @@ final class RangeQuery {
      * @throws RequestRejectedException naming the parameter that is wrong
      */
     static @Nullable KeyRange parse(
-            String bucket, Map<String, byte[]> parameters, Partitioner partitioner) {
-        if (!parseBooleanParameter(parameters, "values")) {
+            String bucket, QueryParameters parameters, Partitioner partitioner) {
+        if (!parameters.flag("values")) {
             for (String name : RANGE_ONLY_PARAMETERS) {
-                if (parameters.containsKey(name)) {
+                if (parameters.has(name)) {
                     throw invalidParameter(name + " requires values=true");
                 }
             }
             return null;
         }
-        byte[] prefix =
-                Objects.requireNonNullElse(
-                        ListRoute.parseKeyParameter(parameters, "prefix"), new byte[0]);
+        byte[] prefix = ListRoute.parsePrefix(parameters);
         byte[] from = ListRoute.parseKeyParameter(parameters, "from");
         byte[] after = ListRoute.parseKeyParameter(parameters, "after");
         if (from != null && after != null) {
@@ -46,16 +40,16 @@ final class RangeQuery {
         }
         return new KeyRange(
                 bucket,
-                partition(bucket, prefix, parameters.get("partition"), partitioner),
+                partition(bucket, prefix, parameters, partitioner),
                 prefix,
                 after == null ? from : KeyRange.successor(after),
                 ListRoute.parseKeyParameter(parameters, "before"),
-                parseBooleanParameter(parameters, "reverse"));
+                parameters.flag("reverse"));
     }
 
     private static PartitionId partition(
-            String bucket, byte[] prefix, byte @Nullable [] value, Partitioner partitioner) {
-        if (value == null) {
+            String bucket, byte[] prefix, QueryParameters parameters, Partitioner partitioner) {
+        if (!parameters.has("partition")) {
             if (!Key.isWithinOneCollection(bucket, prefix)) {
                 throw invalidParameter(
                         "values requires a partition, or a collection: a prefix with a '/'"
@@ -63,25 +57,7 @@ final class RangeQuery {
             }
             return partitioner.of(Key.of(bucket, prefix));
         }
-        String text = new String(value, UTF_8);
-        int number = Numbers.parseNonNegative(text);
-        if (number < 0 || number >= partitioner.partitions()) {
-            throw invalidParameter(
-                    "partition is '"
-                            + text
-                            + "', but must be a number from 0 to "
-                            + (partitioner.partitions() - 1));
-        }
-        return PartitionId.of(number);
-    }
-
-    static boolean parseBooleanParameter(Map<String, byte[]> parameters, String name) {
-        byte[] value = parameters.get(name);
-        String text = value == null ? "false" : new String(value, UTF_8);
-        if (!text.equals("true") && !text.equals("false")) {
-            throw invalidParameter(name + " is '" + text + "', but must be true or false");
-        }
-        return text.equals("true");
+        return PartitionId.of(parameters.number("partition", 0, partitioner.partitions() - 1, 0));
     }
 
     private static RequestRejectedException invalidParameter(String detail) {

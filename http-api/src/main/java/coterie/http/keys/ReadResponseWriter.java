@@ -4,6 +4,7 @@ import coterie.http.edge.BrowserGuard;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Json;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestTarget;
@@ -111,7 +112,7 @@ final class ReadResponseWriter {
     static void addPartialHeaders(HttpExchange exchange, @Nullable PartialRead read) {
         if (read != null) {
             exchange.header(RequestHeaders.PARTIAL, "true");
-            exchange.header(PARTIAL_READ, KeyResult.label(read));
+            exchange.header(PARTIAL_READ, Json.enumLabel(read));
         }
     }
 
@@ -124,7 +125,7 @@ final class ReadResponseWriter {
         if (reached != null
                 && read.lacksOnlyMajority()
                 && exchange.request().method().equals(HttpMethod.GET)) {
-            exchange.header(PARTIAL_READ, KeyResult.label(reached));
+            exchange.header(PARTIAL_READ, Json.enumLabel(reached));
         } else {
             addPartialHeaders(exchange, reached);
         }

@@ -100,13 +100,8 @@ public final class StrongKeyHeaders {
     /** Validates a request id from the header or field of this name. */
     static @Nullable String requestId(CharSequence name, @Nullable String id) {
         if (id != null && !Key.isValidName(id)) {
-            throw RequestRejectedException.badRequest(
-                    name
-                            + " is '"
-                            + id
-                            + "', but must be 1 to "
-                            + Key.MAX_BUCKET_LENGTH
-                            + " of A-Za-z0-9._-");
+            throw HeaderValues.invalidValue(
+                    name, id, "1 to " + Key.MAX_BUCKET_LENGTH + " of A-Za-z0-9._-");
         }
         return id;
     }
@@ -145,8 +140,7 @@ public final class StrongKeyHeaders {
             return Condition.Always.ALWAYS;
         }
         if (!noneMatch.equals("*")) {
-            throw RequestRejectedException.badRequest(
-                    "If-None-Match is '" + noneMatch + "', but must be * on a write");
+            throw HeaderValues.invalidValue(IF_NONE_MATCH, noneMatch, "* on a write");
         }
         return Condition.Absent.ABSENT;
     }
@@ -195,11 +189,10 @@ public final class StrongKeyHeaders {
                 return new FencingToken(matcher.group(1), token);
             }
         }
-        throw RequestRejectedException.badRequest(
-                FENCING_TOKEN
-                        + " is '"
-                        + text
-                        + "', but must be NAME=TOKEN: the lock's name, 1 to "
+        throw HeaderValues.invalidValue(
+                FENCING_TOKEN,
+                text,
+                "NAME=TOKEN: the lock's name, 1 to "
                         + Key.MAX_BUCKET_LENGTH
                         + " of A-Za-z0-9._:/-, and its fencing token, from 0 to "
                         + Long.MAX_VALUE);

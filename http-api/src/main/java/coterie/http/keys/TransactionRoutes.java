@@ -14,7 +14,6 @@ import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestMeter;
-import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.http.edge.Use;
 import coterie.replication.api.Failure;
@@ -32,6 +31,7 @@ import coterie.ring.Key;
 import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -53,16 +53,11 @@ public record TransactionRoutes(
         String id = id(target.path());
         long timeoutNanos = timeoutNanos(exchange, target);
         FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
-        BodyReader.readAndRetain(
+        Offload.readAndParse(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
-                (bytes, body) ->
-                        Offload.parse(
-                                exchange,
-                                body,
-                                bytes.length,
-                                () -> parse(id, bytes, fencingToken, timeoutNanos),
-                                request -> submit(exchange, request, body)));
+                bytes -> parse(id, bytes, fencingToken, timeoutNanos),
+                (request, body) -> submit(exchange, request, body));
     }
 
     private TransactionRequest parse(
@@ -106,15 +101,7 @@ public record TransactionRoutes(
                         PercentEncoding.decodeTarget(
                                 path, PREFIX.length(), path.length(), "the id"),
                         UTF_8);
-        if (!Key.isValidName(id)) {
-            throw RequestRejectedException.badRequest(
-                    "the id is '"
-                            + id
-                            + "', but must be 1 to "
-                            + Key.MAX_BUCKET_LENGTH
-                            + " of A-Za-z0-9._-");
-        }
-        return id;
+        return Objects.requireNonNull(StrongKeyHeaders.requestId("the id", id));
     }
 
     private static long timeoutNanos(HttpExchange exchange, RequestTarget target) {
@@ -177,19 +164,14 @@ public record TransactionRoutes(
     public void snapshot(HttpExchange exchange, RequestTarget target) {
         long timeoutNanos = timeoutNanos(exchange, target);
         StrongKeyHeaders.rejectFencingToken(exchange.headers());
-        BodyReader.readAndRetain(
+        Offload.readAndParse(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
-                (bytes, body) ->
-                        Offload.parse(
-                                exchange,
-                                body,
-                                bytes.length,
-                                () -> MultiKeyBody.parseSnapshotKeys(bytes),
-                                requestedKeys -> {
-                                    body.release();
-                                    readSnapshot(exchange, requestedKeys, timeoutNanos);
-                                }));
+                MultiKeyBody::parseSnapshotKeys,
+                (requestedKeys, body) -> {
+                    body.release();
+                    readSnapshot(exchange, requestedKeys, timeoutNanos);
+                });
     }
 
     private void readSnapshot(HttpExchange exchange, List<Key> requestedKeys, long timeoutNanos) {

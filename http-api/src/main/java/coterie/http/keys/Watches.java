@@ -1,12 +1,10 @@
 package coterie.http.keys;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import coterie.http.edge.AdmissionControl;
-import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Offload;
 import coterie.http.edge.Problem;
+import coterie.http.edge.QueryParameters;
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.ReadOutcome;
@@ -15,7 +13,6 @@ import coterie.replication.membership.ClusterView;
 import coterie.storage.Stamp;
 import coterie.text.Quantities;
 import java.time.Duration;
-import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -30,23 +27,14 @@ public record Watches(
     private static final Duration MAX_WAIT = Duration.ofSeconds(50);
 
     /** Parses the query parameter {@code wait}. Returns 0 if it is absent. */
-    static long waitNanos(Map<String, byte[]> parameters) {
-        byte[] value = parameters.get(WAIT);
-        if (value == null) {
+    static long waitNanos(QueryParameters parameters) {
+        String text = parameters.text(WAIT);
+        if (text == null) {
             return 0;
         }
-        String text = new String(value, UTF_8);
-        Duration wait;
-        try {
-            wait = Quantities.parseDuration(text);
-        } catch (IllegalArgumentException _) {
-            wait = null;
-        }
-        if (wait == null || wait.compareTo(MAX_WAIT) > 0) {
-            throw HeaderValues.invalidValue(
-                    "query parameter wait", text, "a duration from 0s to 50s");
-        }
-        return wait.toNanos();
+        return Quantities.parseDurationBetween(text, Duration.ZERO, MAX_WAIT)
+                .orElseThrow(() -> parameters.invalid(WAIT, "a duration from 0s to 50s"))
+                .toNanos();
     }
 
     /**
