@@ -170,6 +170,22 @@ class MultiAttributeIndexTest {
     }
 
     @Test
+    void anIndexIsFilledOnlyWhileTheNodeServes() {
+        assertThat(Requests.errorName(addIndex("AB"))).isEmpty();
+        cluster.isServing = false;
+        cluster.time.advanceMillis(60_000);
+        assertThat(describeTable().findValuesAsText("IndexStatus")).contains("CREATING");
+
+        cluster.isServing = true;
+        cluster.time.advanceMillis(60_000);
+        assertThat(describeTable().findValuesAsText("IndexStatus")).containsOnly("ACTIVE");
+    }
+
+    private JsonNode describeTable() {
+        return cluster.callSuccessfully("DescribeTable", Requests.json("{TableName:'tbl'}"));
+    }
+
+    @Test
     void descriptionsOfFormats1And2AreReadAndOthersRejected() {
         Table table =
                 TableChanges.create("tbl", Requests.table("tbl", "g"), 0, new SplittableRandom(1));

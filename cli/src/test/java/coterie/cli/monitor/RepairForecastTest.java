@@ -15,8 +15,10 @@ class RepairForecastTest {
 
     private static final ClusterDocument CLUSTER =
             read(
-                    "{\"partitions\":64,\"members\":[{\"id\":\"n1\",\"partitions\":32},"
-                            + "{\"id\":\"n2\",\"partitions\":32}]}",
+                    """
+                    {"partitions":64,"members":[{"id":"n1","region":"home","partitions":32},
+                    {"id":"n2","region":"home","partitions":32}]}
+                    """,
                     ClusterDocument.class);
 
     private static <T> T read(String json, Class<T> type) {
