@@ -3,7 +3,6 @@ package coterie.dynamodb;
 import coterie.dynamodb.store.NodeServices;
 import coterie.replication.Node;
 import coterie.replication.api.StrongKeys;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -27,7 +26,7 @@ record LocalNodeServices(Node node) implements NodeServices {
 
     @Override
     public boolean isServing() {
-        return node.metadata().supports(ClusterVersion.V0_9);
+        return !node.awaitsMigration();
     }
 
     @Override

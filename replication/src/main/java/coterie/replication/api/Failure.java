@@ -146,11 +146,6 @@ public sealed interface Failure
      * @param reason a human-readable explanation
      */
     record NotReady(String reason) implements Failure {
-        /**
-         * Collections need a completed upgrade, because version 0.2.0 would treat their keys as
-         * corrupt.
-         */
-        public static final NotReady NO_COLLECTIONS = untilUpgrade("a collection or a range read");
 
         /** A request needs cluster time, and the node has none. */
         public static final NotReady NO_CLUSTER_TIME =
@@ -158,15 +153,6 @@ public sealed interface Failure
                         "expiry needs cluster time, which this node has not received yet: a"
                                 + " majority of the members must be reachable, and their clocks must"
                                 + " agree within 2s. After a step of its clock, the node needs a few seconds");
-
-        /** A feature needs a newer cluster version. */
-        public static NotReady untilUpgrade(String feature) {
-            return new NotReady(
-                    feature
-                            + " is available once the upgrade is final: every member must run"
-                            + " this version. With upgrade.hold, then run"
-                            + " 'coterie upgrade --finalize'");
-        }
     }
 
     /**
