@@ -10,6 +10,7 @@
             <outputDirectory>.</outputDirectory>
             <includes>
                 <include>coterie</include>
+                <include>packaging/launcher/prepare.sh</include>
             </includes>
             <fileMode>0755</fileMode>
         </fileSet>
@@ -17,6 +18,8 @@
             <directory>${project.basedir}/..</directory>
             <outputDirectory>.</outputDirectory>
             <includes>
+                <include>packaging/launcher/*.args</include>
+                <include>packaging/launcher/*.txt</include>
                 <include>LICENSE</include>
                 <include>README.md</include>
                 <include>CHANGELOG.md</include>

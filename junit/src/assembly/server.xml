@@ -14,6 +14,15 @@
             <source>${project.basedir}/../LICENSE</source>
         </file>
     </files>
+    <fileSets>
+        <fileSet>
+            <directory>${project.basedir}/../packaging/launcher</directory>
+            <outputDirectory>packaging/launcher</outputDirectory>
+            <excludes>
+                <exclude>*.sh</exclude>
+            </excludes>
+        </fileSet>
+    </fileSets>
     <dependencySets>
         <dependencySet>
             <outputDirectory>lib/node</outputDirectory>

@@ -35,7 +35,11 @@ class LinksTest {
 
     /** The directories outside the modules' sources whose files are shipped. */
     private static final List<String> PACKAGED =
-            List.of("packaging/debian", "packaging/kubernetes", "packaging/monitoring");
+            List.of(
+                    "packaging/debian",
+                    "packaging/kubernetes",
+                    "packaging/launcher",
+                    "packaging/monitoring");
 
     private static final List<Page> PAGES = Page.all();
 

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -145,6 +146,37 @@ class LauncherTest {
                 .containsPattern(" UseG1GC += true")
                 .containsPattern(" FreqInlineSize += 99 ")
                 .containsPattern(" EliminateAllocations += true");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "backup-all, -Xmx48m, MaxHeapSize += 50331648",
+        "status, -XX:+UseZGC, UseZGC += true",
+        "bench, -XX:+UseSerialGC, UseSerialGC += true",
+        "dev, -Xss2m, ThreadStackSize += 2048"
+    })
+    void aUserFlagThatConflictsWithADefaultReplacesIt(String command, String flag, String effect)
+            throws Exception {
+        Map<String, String> environment =
+                new HashMap<>(environmentWith("-XX:+PrintFlagsFinal -version"));
+        environment.put("JAVA_TOOL_OPTIONS", flag);
+
+        assertThat(shell(SCRIPT, environment, "exec \"$0\" " + command).assertSuccess())
+                .containsPattern(" " + effect + " ");
+    }
+
+    @Test
+    void flagsThatStartSomethingAreNotRepeated() throws Exception {
+        Map<String, String> environment =
+                Map.of(
+                        "JAVA_HOME",
+                        fakeJdk().toString(),
+                        "JAVA_TOOL_OPTIONS",
+                        "-javaagent:a.jar -XX:StartFlightRecording=duration=60s");
+
+        assertThat(shell(builtProject().resolve("coterie"), environment, "\"$0\" serve").out())
+                .contains("coterie.cli.Main")
+                .doesNotContain("javaagent", "StartFlightRecording");
     }
 
     @Test
@@ -310,10 +342,20 @@ class LauncherTest {
         return home;
     }
 
+    private static void copyLauncher(Path root) throws IOException {
+        Files.copy(SCRIPT, root.resolve("coterie"));
+        Path copies = Files.createDirectories(root.resolve("packaging/launcher"));
+        try (Stream<Path> files = Files.list(SCRIPT.resolveSibling("packaging/launcher"))) {
+            for (Path file : files.toList()) {
+                Files.copy(file, copies.resolve(file.getFileName()));
+            }
+        }
+    }
+
     /** Creates an already built project, with one jar for nodes and one for tools. */
     private Path builtProject() throws IOException {
         Path root = Files.createDirectories(dir.resolve("my projects/coterie"));
-        Files.copy(SCRIPT, root.resolve("coterie"));
+        copyLauncher(root);
         Files.writeString(root.resolve("pom.xml"), "<project/>");
         Path launcher = root.resolve("target/launcher");
         for (String jars : List.of("node", "tools")) {
@@ -321,6 +363,8 @@ class LauncherTest {
                     Files.createDirectories(launcher.resolve(jars)).resolve(jars + ".jar"), "");
             Files.writeString(launcher.resolve(jars).resolve("built"), "");
         }
+        Files.createFile(launcher.resolve("node/node.jsa"));
+        Files.createFile(launcher.resolve("node/client.jsa"));
         return root;
     }
 
@@ -525,7 +569,7 @@ class LauncherTest {
     private CliResult launchWithMaven(String script, String arguments) throws Exception {
         Path root = Files.createDirectories(dir.resolve("a project"));
         if (!Files.exists(root.resolve("coterie"))) {
-            Files.copy(SCRIPT, root.resolve("coterie"));
+            copyLauncher(root);
         }
         Path maven = Files.createDirectories(dir.resolve("bin")).resolve("mvn");
         Files.writeString(maven, "#!/bin/sh\necho \"$5\" >>../builds\n" + script);

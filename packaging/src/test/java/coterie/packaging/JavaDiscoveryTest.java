@@ -23,8 +23,8 @@ class JavaDiscoveryTest {
                 Files.readString(Shell.ROOT.resolve("coterie"))
                         .replaceAll(" /(usr|opt|home|Library)/", " $1/"));
         Shell shell = new Shell(directory);
-        shell.run("chmod +x coterie");
-        return shell.withOnlyPrograms("chmod dirname grep mkdir")
+        shell.run("chmod +x coterie; mkdir packaging; cp -R \"$SOURCES/launcher\" packaging");
+        return shell.withOnlyPrograms("cat chmod dirname grep mkdir sed")
                 .with("HOME", "user")
                 .with("JAVA_HOME", "jdk");
     }
@@ -64,28 +64,18 @@ class JavaDiscoveryTest {
         assertThat(shell.run("./coterie --java-home")).isEqualTo(home + "\n");
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "brew, :, brew install, openjdk",
-        "apt-cache, echo Package: $2, sudo apt-get install, openjdk-25-jdk-headless",
-        "apt-cache, exit 100, sdk install, java",
-        "dnf, :, sudo dnf install, java-25-openjdk-devel",
-        "zypper, :, sudo zypper install, java-25-openjdk-devel",
-        "pacman, :, sudo pacman -S, jdk-openjdk",
-        "apk, :, sudo apk add, openjdk25-jdk",
-        "unknown, :, sdk install, java"
-    })
-    void printsTheSystemsInstallCommandForAMissingJdkOrMaven(
-            String program, String script, String install, String jdkPackage) throws Exception {
+    @Test
+    void saysHowToInstallAMissingJdkOrMaven() throws Exception {
         Shell shell = systemWithoutJdk();
-        Files.writeString(directory.resolve("bin/" + program), "#!/bin/sh\n" + script);
-        shell.run("chmod +x bin/" + program);
+        String command = "sudo apt-get install openjdk-25-jdk-headless maven";
 
         assertThat(outputOfFailedStart(shell))
-                .contains("JDK 25 or later")
-                .endsWith(install + " " + jdkPackage + "\n");
+                .startsWith("coterie: Java 25 or later was not found.")
+                .contains(command);
         installJdk(shell, "jdk", "25");
-        assertThat(outputOfFailedStart(shell)).endsWith(install + " maven\n");
+        assertThat(outputOfFailedStart(shell))
+                .startsWith("coterie: there is no mvn")
+                .contains(command);
     }
 
     @Test

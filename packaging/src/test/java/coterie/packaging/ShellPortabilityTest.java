@@ -27,7 +27,7 @@ class ShellPortabilityTest {
     private static List<Path> scriptsAndPages() throws IOException {
         List<Path> files = new ArrayList<>();
         for (String directory :
-                ". clients docs docs/internals packaging packaging/kubernetes samples"
+                ". clients docs docs/internals packaging packaging/kubernetes packaging/launcher samples"
                         .split(" ", -1)) {
             try (Stream<Path> entries = Files.list(Shell.ROOT.resolve(directory))) {
                 entries.filter(Files::isRegularFile)
@@ -86,10 +86,12 @@ class ShellPortabilityTest {
             throws Exception {
         Shell system = new Shell(directory);
         system.assumeInstalled(program);
-        Shell shell = system.withOnlyPrograms("dirname grep mkdir rm tee " + program);
+        Shell shell = system.withOnlyPrograms("cat dirname grep mkdir rm tee " + program);
         system.run(
                 """
                 cp "$SOURCES/../coterie" .
+                mkdir packaging
+                cp -R "$SOURCES/launcher" packaging
                 mkfifo finish
                 echo 'read -r _ <finish; rm bin/mvn; exit 1' >bin/mvn
                 chmod +x bin/mvn
