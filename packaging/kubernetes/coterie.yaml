@@ -1,18 +1,11 @@
 # See docs/installing.md. This manifest needs the Secret "coterie", with secret, root-token and dynamodb-key.
 # For TLS, uncomment the lines that are marked tls.
 
-# Pods of 0.5.0 and earlier leave the ring if they can read that the count was lowered. This revokes their permission,
-# so it must precede the StatefulSet.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {name: coterie}
-rules: []
----
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: coterie}
 data:
-  # Leave this off, and use bootstrap.sh. With "true", a pod that has lost its volume would bootstrap again.
+  # Pods of 0.9.0 cannot start without this key, during an upgrade or after a rollback. Later ones ignore it.
   founding: "false"
   coterie.yaml: |
     secret-file: /run/coterie/secret
@@ -64,8 +57,8 @@ spec:
   # Scale here, because `kubectl apply` undoes `kubectl scale`. Deleting this line would stop all pods but one.
   replicas: 3
   serviceName: coterie-peers
-  # Parallel, so that no pod's start waits for another. A RollingUpdate would then delete a healthy pod
-  # while another is down, so update.sh restarts the pods.
+  # Parallel, because after a full stop no pod is ready until a majority runs. A RollingUpdate would then delete a
+  # healthy pod while another is down, so update.sh restarts the pods.
   podManagementPolicy: Parallel
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   # Time for a restarted node's hints to arrive before the next one stops.

@@ -7,10 +7,6 @@ ca_path_file=${TMPDIR:-/tmp}/coterie-ca
 
 host_of() { echo "$set_name-$1.$PEER_DOMAIN"; }
 
-initial_members() {
-    echo "$set_name-0=$(host_of 0):9101,$set_name-1=$(host_of 1):9101,$set_name-2=$(host_of 2):9101"
-}
-
 read_tls() {
     ca=$(cat "$ca_path_file")
     scheme=http${ca:+s}

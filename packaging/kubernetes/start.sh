@@ -7,7 +7,7 @@ trap 'exit 0' TERM INT
 address=$(host_of "$ordinal"):9101
 contact=$((ordinal == 0 ? 1 : 0))
 
-# A Secret that was created for 0.3.0 or earlier lacks this key.
+# The Secret needs this key only for DynamoDB access keys.
 if [ -n "${COTERIE_DYNAMODB_KEY_FILE:-}" ] && [ ! -e "$COTERIE_DYNAMODB_KEY_FILE" ]; then
     echo "coterie: $COTERIE_DYNAMODB_KEY_FILE is missing; add it to the Secret to use DynamoDB access keys" >&2
     unset COTERIE_DYNAMODB_KEY_FILE
@@ -36,22 +36,14 @@ fetch_members() {
     return 1
 }
 
-# Written by version 0.2.0; restore needs an empty directory.
-rm -f "$COTERIE_DATA/pod-id"
-
+until [ -n "$(stored_id)" ] || fetch_members; do
+    echo "coterie: the volume is empty, and no member with a leader responds; retrying." \
+        "If the cluster is new, run bootstrap.sh" >&2
+    # Unlike sleep, wait is interrupted by a trap.
+    sleep 5 &
+    wait $!
+done
 id=$(stored_id)
-if [ -z "$id" ] && [ "$ordinal" -lt 3 ] && [ "$FOUNDING" = true ]; then
-    id=$POD_NAME
-elif [ -z "$id" ]; then
-    until [ -n "$(stored_id)" ] || fetch_members; do
-        echo "coterie: the volume is empty, and no member with a leader responds; retrying." \
-            "If the cluster is new, run bootstrap.sh" >&2
-        # Unlike sleep, wait is interrupted by a trap.
-        sleep 5 &
-        wait $!
-    done
-    id=$(stored_id)
-fi
 if [ -z "$id" ]; then
     # A member at this address has lost its volume, and keeps its id. Ids of former members cannot be reused.
     id=$(printf %s "$members" | tr -d ' \n' | tr '{' '\n' | grep -F "\"peer\":\"$address\"" |
@@ -59,9 +51,5 @@ if [ -z "$id" ]; then
     id=${id:-$POD_NAME-${POD_UID%%-*}}
 fi
 
-if [ "$id" = "$POD_NAME" ] && [ "$FOUNDING" = true ]; then
-    set -- --cluster "$(initial_members)"
-else
-    set -- --join "$(host_of "$contact"):9101"
-fi
-exec coterie serve --id "$id" --advertise-peer "$address" --advertise-http "$(host_of "$ordinal"):$http_port" "$@"
+exec coterie serve --id "$id" --advertise-peer "$address" --advertise-http "$(host_of "$ordinal"):$http_port" \
+    --join "$(host_of "$contact"):9101"

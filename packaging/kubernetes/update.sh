@@ -5,19 +5,33 @@ set -eu
 name=${STATEFULSET:-coterie}
 pod_fields='{.metadata.name} {.metadata.labels.controller-revision-hash} {.status.conditions[?(@.type=="Ready")].status}'
 set_fields='{.metadata.generation}:{.status.observedGeneration}:{.status.updateRevision}'
-# Runs in a pod, whose image may be too old to have pod.sh, or --wait-safe: that is a usage error, with status 2.
+# These commands run in a pod.
 find_url='ca=$(cat "${TMPDIR:-/tmp}/coterie-ca" 2>/dev/null)
 url=http${ca:+s}://$POD_NAME.$PEER_DOMAIN:${COTERIE_HTTP##*:}
 '
+fetch_version=$find_url'sed -n "1s/^/Authorization: Bearer /p" "$COTERIE_ROOT_TOKEN_FILE" |
+    curl -sS --noproxy "*" --max-time 30 ${ca:+--cacert "$ca"} -H @- -w " %{http_code}" "$url/v1/cluster/upgrade"'
 await_safe=$find_url'output=$(coterie status --wait-safe 30s --json --token-file "$COTERIE_ROOT_TOKEN_FILE" \
     --url "$url" ${ca:+--ca "$ca"} 2>&1)
-[ $? != 2 ] || output=$(sed -n "1s/^/Authorization: Bearer /p" "$COTERIE_ROOT_TOKEN_FILE" |
-    curl -fsS --noproxy "*" --max-time 30 ${ca:+--cacert "$ca"} -H @- "$url/v1/cluster/safety")
 printf "%s\n" "$output" | grep -o "\"verdict\":.*" || printf "%s\n" "$output" >&2'
-# Runs in the pod that is next. It prints nothing if no request would fail, or if the image has no --without.
+# Runs in the pod that is next. It prints nothing if no request would fail.
 warn_of_outage=$find_url'id=$(sed -n "s/^node //p" "$COTERIE_DATA/coterie.folder")
 output=$(coterie status --without "$id" --token-file "$COTERIE_ROOT_TOKEN_FILE" --url "$url" ${ca:+--ca "$ca"} 2>&1)
 case $output in *"requests would fail"*) printf "warning: while %s restarts:\n%s\n" "$POD_NAME" "$output" ;; esac'
+
+# A new pod would never become ready among nodes that are too old. The oldest nodes lack the route.
+# If no pod responds, the update goes on, because it may be what repairs them.
+for pod in $(kubectl "$@" get pods -l "app=$name" -o name); do
+    case $(kubectl "$@" exec "$pod" -c coterie -- sh -c "$fetch_version" 2>/dev/null) in
+        *'"clusterVersion":"0.'[1-8]'"'* | *' 404')
+            echo "update.sh: the cluster version is below 0.9, so no pod was restarted." \
+                "If all pods run 0.9.0 or later, first run 'coterie upgrade --finalize'." \
+                "Otherwise upgrade with a full stop; see docs/upgrading.md." >&2
+            exit 1
+            ;;
+        *' 200') break ;;
+    esac
+done
 
 # With their checksum in the pod template, changed ConfigMaps make the pods outdated.
 maps=$(kubectl "$@" get statefulset "$name" -o 'jsonpath={.spec.template.spec.volumes[*].configMap.name}')

@@ -17,15 +17,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Applies the manifests to a real API server, with its controllers and scheduler. */
 @Tag("long")
 @Tag("deployment")
 class KubernetesApiTest {
 
-    private static final String COMMIT_OF_0_5_0 = "04d8cbd";
     private static final String APPLY = "kubectl apply --warnings-as-errors -f ";
     private static final String MANIFESTS = "\"$SOURCES/kubernetes\"";
 
@@ -44,21 +41,6 @@ class KubernetesApiTest {
                 {apiVersion: v1, kind: PersistentVolume, metadata: {name: v$volume},
                  spec: {capacity: {storage: 20Gi}, accessModes: [ReadWriteOnce], hostPath: {path: /unused}}}"
             done | kubectl create -f -
-            """;
-
-    /** Runs the hook of 0.5.0 with the token of the pod coterie-3, and prints its commands. */
-    private static final String RELEASED_HOOK =
-            """
-            cp "$HOME/api.crt" ca.crt
-            echo "exec $(command -v curl) --connect-to ::127.0.0.1:$API_PORT" '"$@"' >curl
-            echo 'echo the request failed; exit 1' >sleep
-            echo 'node added' >coterie.folder
-            echo 'echo "$@"' >coterie
-            chmod +x coterie curl sleep
-            touch coterie-ca
-            PATH=$PWD:$PATH TMPDIR=. SERVICE_ACCOUNT=. COTERIE_DATA=. COTERIE_ROOT_TOKEN_FILE=unused \
-                POD_NAME=coterie-3 POD_NAMESPACE=$NAMESPACE PEER_DOMAIN=unused COTERIE_HTTP=:8101 \
-                released/stop.sh
             """;
 
     private static ControlPlane kubernetes;
@@ -98,35 +80,6 @@ class KubernetesApiTest {
         assertThat(get(shell, "pods").findValuesAsText("nodeName"))
                 .map(machine -> machine.charAt(0))
                 .containsExactlyInAnyOrder('a', 'b', 'c');
-    }
-
-    @ParameterizedTest
-    @CsvSource({"client, ''", "server, --server-side --force-conflicts"})
-    void upgradingAScaledClusterRemovesNoMember(String side, String options) throws Exception {
-        Shell shell = kubernetes.newNamespace(side, directory).with("COMMIT", COMMIT_OF_0_5_0);
-        shell.run(
-                """
-                git -C "$SOURCES/.." archive --prefix=released/ $COMMIT:packaging/kubernetes | tar -xf -
-                """);
-        shell.run(APPLY + "released " + options);
-        shell.run("kubectl scale statefulset coterie --replicas=4");
-        awaitScheduledPods(4);
-        shell.run(
-                """
-                kubectl create token coterie --bound-object-kind=Pod --bound-object-name=coterie-3 >token
-                """);
-
-        shell.run(APPLY + MANIFESTS + " " + options);
-        kubernetes.await("kubectl get pod coterie-3 | grep Terminating");
-
-        assertThat(shell.run(RELEASED_HOOK)).isEmpty();
-        assertThat(get(shell, "pods").findValues("deletionTimestamp")).hasSize(1);
-        assertThat(get(shell, "statefulset coterie").findValues("preStop")).isEmpty();
-        assertThat(get(shell, "pvc data-coterie-3").findValues("ownerReferences")).isEmpty();
-
-        // The control: with the released Role, the same pod leaves.
-        shell.run(APPLY + "released " + options);
-        assertThat(shell.run(RELEASED_HOOK)).startsWith("leave added");
     }
 
     @Test

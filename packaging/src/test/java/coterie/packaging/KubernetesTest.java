@@ -35,14 +35,12 @@ class KubernetesTest {
     @TempDir private Path directory;
 
     private Shell fakePod(String name) throws Exception {
-        // FOUNDING tells start.sh that the initial pods may bootstrap a new cluster.
         Shell shell =
                 new Shell(directory)
                         .with("PATH", directory + ":" + System.getenv("PATH"))
                         .with("POD_NAME", name)
                         .with("POD_NAMESPACE", "ns")
                         .with("POD_UID", "aa-1")
-                        .with("FOUNDING", true)
                         .with("TMPDIR", directory);
         for (MatchResult variable :
                 Pattern.compile("(COTERIE_\\w+)=(\\S+)")
@@ -69,7 +67,6 @@ class KubernetesTest {
                 #!/bin/sh
                 [ "$1" != config ] || exec cat printed
                 if [ "$1" = status ]; then
-                    [ ! -f old-image ] || exit 2
                     echo "$@" >>requests
                     [ "$2" != --without ] || exec cat forecast
                     exec sed 's/^{/{"members":[{}],/' "$VERDICT.json"
@@ -81,7 +78,7 @@ class KubernetesTest {
                 echo "$@" >>requests
                 case $* in
                     *"//$DOWN."*) exit 7 ;;
-                    */safety) grep -qx "Authorization: Bearer $(cat root-token)" && cat "$VERDICT.json" ;;
+                    */upgrade) grep -qx "Authorization: Bearer $(cat root-token)" && cat upgrade ;;
                     */v1/cluster) grep -qx "Authorization: Bearer $(cat root-token)" && echo "$MEMBERS" ;;
                 esac
                 END
@@ -174,27 +171,19 @@ class KubernetesTest {
     }
 
     @Test
-    void anInitialPodBootstrapsOnlyWhileBootstrappingIsEnabled() throws Exception {
-        NodeIdentity initialMember = startPod(fakePod("coterie-0"));
-        assertThat(initialMember.initialMembers())
-                .hasSize(3)
-                .containsEntry(initialMember.id(), initialMember.advertisePeer());
+    void aPodListensOnTheManifestsPortsAndContactsAnotherPod() throws Exception {
+        storeNodeId("coterie-0");
+        NodeIdentity node = startPod(fakePod("coterie-0"));
         assertThat(manifest("StatefulSet").findValuesAsText("containerPort"))
-                .containsExactly(
-                        "" + initialMember.http().port(), "" + initialMember.peer().port());
-        assertThat(startPod(fakePod("coterie-0").with("FOUNDING", false)).join())
-                .asString()
-                .contains("coterie-1.coterie-peers.ns.svc:9101");
+                .containsExactly("" + node.http().port(), "" + node.peer().port());
+        assertThat(node.join()).asString().contains("coterie-1.coterie-peers.ns.svc:9101");
         assertThat(manifest("PodDisruptionBudget").at("/spec/selector"))
                 .isEqualTo(manifest("StatefulSet").at("/spec/selector"));
     }
 
     @Test
     void emptyPodWaitsForTheBootstrapStepAlthoughAnotherPodHasStarted() throws Exception {
-        Shell pod =
-                fakePod("coterie-1")
-                        .with("FOUNDING", manifest("ConfigMap").at("/data/founding").asText())
-                        .with("MEMBERS", "{\"leader\":null}");
+        Shell pod = fakePod("coterie-1").with("MEMBERS", "{\"leader\":null}");
         pod.run("echo 'echo node coterie-1 >coterie.folder' >sleep; chmod +x sleep");
 
         assertThat(pod.run(commandAt("")))
@@ -225,11 +214,7 @@ class KubernetesTest {
                 """
                         .formatted(name, id, "coterie-peers.ns.svc");
         NodeIdentity node =
-                startPod(
-                        fakePod(name)
-                                .with("FOUNDING", false)
-                                .with("MEMBERS", members)
-                                .with("DOWN", "coterie-0"));
+                startPod(fakePod(name).with("MEMBERS", members).with("DOWN", "coterie-0"));
         assertThat(node.id().value()).isEqualTo(id);
         assertThat(node.join()).asString().contains("coterie-1.");
     }
@@ -237,7 +222,6 @@ class KubernetesTest {
     @Test
     void aPodLeavesItsVolumeEmptyForRestoreAndThenTakesTheRestoredId() throws Exception {
         Path volume = Files.createDirectory(directory.resolve("volume"));
-        Files.writeString(volume.resolve("pod-id"), "coterie-3-stale");
         Shell pod = fakePod("coterie-3").with("COTERIE_DATA", volume);
         startPod(pod);
         assertThat(volume).isEmptyDirectory();
@@ -318,6 +302,7 @@ class KubernetesTest {
                             'get configmap settings '*) echo "$CONFIGURATION" ;;
                             'patch statefulset coterie -p '*) echo "$5" >patch ;;
                             'get statefulset'*) echo "7:7:new:3:$available" ;;
+                            'get pods'*'-o name') echo pod/c-0 ;;
                             'get pods'*) echo "$pods" | tr , '\\n' ;;
                             exec*) shift 5; VERDICT=$verdict "$@" 2>/dev/null ;;
                             *) echo "$@" ;;
@@ -325,7 +310,7 @@ class KubernetesTest {
                         END
                         printf '#!/bin/sh\\nsed -i 1d rounds; test -s rounds' >sleep
                         chmod +x kubectl sleep
-                        "$SOURCES/kubernetes/update.sh" --context=x
+                        "$SOURCES/kubernetes/update.sh" --context=x || echo status $?
                         """)
                 .lines()
                 .toList();
@@ -359,13 +344,8 @@ class KubernetesTest {
                         "all 3 pods are up to date");
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "new-image, --url https://c-0.coterie-peers.ns.svc:8101 --ca /tls/ca.crt",
-        "old-image, --cacert /tls/ca.crt -H @- https://c-0.coterie-peers.ns.svc:8101/"
-    })
-    void anUpdateWaitsUntilTheClusterIsSafe(String image, String request) throws Exception {
-        Files.createFile(directory.resolve(image));
+    @Test
+    void anUpdateWaitsUntilTheClusterIsSafe() throws Exception {
         Files.writeString(directory.resolve("coterie-ca"), "/tls/ca.crt\n");
         String rounds =
                 """
@@ -382,7 +362,42 @@ class KubernetesTest {
                         "delete pod c-0",
                         "waiting: the cluster's health is at-risk. Wait.",
                         "all 3 pods are up to date");
-        assertThat(directory.resolve("requests")).content().contains(request);
+        assertThat(directory.resolve("requests"))
+                .content()
+                .contains("--url https://c-0.coterie-peers.ns.svc:8101 --ca /tls/ca.crt");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0.1, 200, true",
+        "0.8, 200, true",
+        "'', 404, true",
+        "0.9, 200, false",
+        "0.10, 200, false"
+    })
+    void anUpdateRestartsNoPodOfAClusterThatNeedsAFullStop(
+            String version, int status, boolean isRefused) throws Exception {
+        Files.writeString(
+                directory.resolve("upgrade"),
+                "{\"clusterVersion\":\"%s\",\"nodeVersion\":\"0.9\"} %s"
+                        .formatted(version, status));
+        String rounds =
+                """
+                2,degraded,c-0 old True,c-1 old False,c-2 old True
+                3,safe,c-0 new True,c-1 new True,c-2 new True
+                """;
+
+        List<String> output = runUpdateScript("", rounds);
+
+        if (isRefused) {
+            assertThat(output)
+                    .satisfiesExactly(
+                            line -> assertThat(line).contains("below 0.9", "full stop"),
+                            line -> assertThat(line).isEqualTo("status 1"));
+            assertThat(directory.resolve("patch")).doesNotExist();
+        } else {
+            assertThat(output).containsExactly("delete pod c-1", "all 3 pods are up to date");
+        }
     }
 
     @Test
@@ -455,6 +470,7 @@ class KubernetesTest {
     @Test
     void aPodUsesTheDynamoDbKeyIfPresentAndStillStartsWithoutIt() throws Exception {
         Shell pod = fakePod("coterie-0");
+        storeNodeId("coterie-0");
         pod.run("echo 'echo \"[$COTERIE_DYNAMODB_KEY_FILE]\"' >>coterie");
         assertThat(pod.run(commandAt(""))).contains("[" + directory.resolve("dynamodb-key") + "]");
         Files.delete(directory.resolve("dynamodb-key"));
@@ -473,8 +489,15 @@ class KubernetesTest {
     @Test
     void aPodThatStopsRemainsAMember() throws Exception {
         assertThat(containerSpecAt("").has("lifecycle")).isFalse();
-        assertThat(manifest("Role").required("rules")).isEmpty();
-        storeNodeId("coterie-3-aa");
-        assertThat(fakePod("coterie-3").run("\"$SOURCES/kubernetes/stop.sh\"")).isEmpty();
+    }
+
+    /** After a full stop, no pod is ready until a majority of them have found each other. */
+    @Test
+    void podsStartAndFindEachOtherWhileNoneIsReady() throws IOException {
+        assertThat(manifest("StatefulSet").at("/spec/podManagementPolicy").asText())
+                .isEqualTo("Parallel");
+        assertThat(Shell.PACKAGING_DIRECTORY.resolve("kubernetes/coterie.yaml"))
+                .content()
+                .contains("publishNotReadyAddresses: true");
     }
 }

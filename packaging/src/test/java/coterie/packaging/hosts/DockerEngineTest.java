@@ -234,7 +234,7 @@ class DockerEngineTest {
                                 --read-only --tmpfs /tmp --cap-drop ALL --security-opt no-new-privileges -m 768m \
                                 -v coterie-$1:/var/lib/coterie -v "$PWD/config:/etc/coterie:ro" \
                                 -v "$PWD/secrets:/run/coterie:ro" -e POD_NAME=coterie-$1 -e POD_UID=$RANDOM-0 \
-                                -e PEER_DOMAIN=coterie-peers.default.svc -e FOUNDING=false \
+                                -e PEER_DOMAIN=coterie-peers.default.svc \
                                 -e COTERIE_CONFIG=/etc/coterie/coterie.yaml \
                                 -e COTERIE_ROOT_TOKEN_FILE=/run/coterie/root-token \
                                 -e COTERIE_DYNAMODB_KEY_FILE=/run/coterie/dynamodb-key \

@@ -23,7 +23,7 @@ public final class RestoreTarget implements AutoCloseable {
     private static final String MARKER_NAME = "restore.unfinished";
 
     /**
-     * Files that do not count as data. The Kubernetes start script writes pod-id, and the JVM
+     * Files that do not count as data. Kubernetes pods of 0.2.0 wrote pod-id, and the JVM writes
      * crash.log.
      */
     private static final Set<String> IGNORED_FILES =
