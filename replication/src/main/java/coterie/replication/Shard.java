@@ -203,13 +203,11 @@ public final class Shard {
                 replica.storeHandedOffRecord(from, hintRequest);
             }
             case WriteRequest.ForwardWrite write -> coordinator.onForwardedWrite(from, write);
-            case PeerRequest.ListKeys list ->
-                    KeyListings.serve(context, list, reply -> context.reply(from, reply));
             case ListPartitions list when list.isStrong() ->
                     strongShard.serve(from, list, shardCount);
             case ListPartitions list ->
-                    KeyListings.serve(
-                            context, list, shardCount, reply -> context.reply(from, reply));
+                    new KeyListings(context, list, shardCount)
+                            .serve(reply -> context.reply(from, reply));
             case ReadRange range when range.fetch().isStrong() -> strongShard.serve(from, range);
             case ReadRange range -> replica.serveRangeRead(from, range);
             case PeerRequest.Probe probe ->

@@ -47,7 +47,7 @@ final class DeletedKeyCheck extends Operation<DeletedKeyCheck.Result> {
      */
     record Result(List<Key> deletedKeys, @Nullable Key firstUnchecked, @Nullable Failure failure) {}
 
-    private final ListingSource<?> source;
+    private final ListingSource source;
     private final Iterator<DisputedKey> remaining;
     private final List<Key> deletedKeys = new ArrayList<>();
 
@@ -59,7 +59,7 @@ final class DeletedKeyCheck extends Operation<DeletedKeyCheck.Result> {
 
     DeletedKeyCheck(
             ShardContext shard,
-            ListingSource<?> source,
+            ListingSource source,
             List<DisputedKey> keys,
             long timeoutNanos,
             Consumer<Result> listener) {

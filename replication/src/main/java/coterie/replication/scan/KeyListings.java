@@ -10,7 +10,6 @@ import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerReply.Reason;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.ring.PartitionId;
 import coterie.storage.Listing;
@@ -25,88 +24,55 @@ import org.jspecify.annotations.Nullable;
 public final class KeyListings {
 
     private final ShardContext shard;
-    private final String bucket;
-    private final byte[] prefix;
-    private final int limit;
-    private final boolean lastWriteWins;
-    private final long nowMillis;
+    private final ListPartitions request;
+    private final int shardCount;
+    private final BucketProperties bucket;
     private final Quorum readQuorum;
 
-    private KeyListings(ShardContext shard, String bucket, byte[] prefix, int limit) {
-        BucketProperties properties = shard.rings().bucketProperties(bucket);
+    public KeyListings(ShardContext shard, ListPartitions request, int shardCount) {
         this.shard = shard;
-        this.bucket = bucket;
-        this.prefix = prefix;
-        this.limit = Math.clamp(limit, 1, ListRequest.MAX_LIMIT + 1);
-        this.lastWriteWins = properties.conflict() == Conflict.LAST_WRITE_WINS;
-        this.nowMillis = shard.expiryCutoffMillis();
+        this.request = request;
+        this.shardCount = shardCount;
+        this.bucket = shard.rings().bucketProperties(request.bucket());
         this.readQuorum =
-                QuorumSpec.ofListing(properties, properties.r(), properties.kind())
-                        .resolve(shard.placement().listSize(properties.kind()));
-    }
-
-    /** Serves one partition. */
-    public static void serve(
-            ShardContext shard, PeerRequest.ListKeys request, Consumer<PeerReply> listener) {
-        KeyListings keys =
-                new KeyListings(shard, request.bucket(), request.prefix(), request.limit());
-        Claim.Evidence before = keys.evidenceFor(request.partition());
-        if (before.claim().mayBeLost()) {
-            listener.accept(rejection(shard, request, reasonFor(before)));
-            return;
-        }
-        shard.engine()
-                .scan(
-                        keys.listing(request.partition(), request.after()),
-                        page ->
-                                listener.accept(
-                                        page == null
-                                                ? rejection(shard, request, Reason.OVERLOADED)
-                                                : new PeerReply.Keys(
-                                                        request.id(),
-                                                        shard.epoch(),
-                                                        page.entries(),
-                                                        page.resumeAfter(),
-                                                        keys.isVerified(
-                                                                request.partition(), before))));
+                QuorumSpec.ofListing(bucket, bucket.r(), bucket.kind())
+                        .resolve(shard.placement().listSize(bucket.kind()));
     }
 
     /** Serves those of the partitions that this shard owns. */
-    public static void serve(
-            ShardContext shard,
-            ListPartitions request,
-            int shardCount,
-            Consumer<PeerReply> listener) {
-        KeyListings keys =
-                new KeyListings(shard, request.bucket(), request.prefix(), request.limit());
+    public void serve(Consumer<PeerReply> listener) {
+        int limit = Math.clamp(request.limit(), 1, ListRequest.MAX_LIMIT + 1);
+        long nowMillis = shard.expiryCutoffMillis();
         List<ListPartitions.Start> starts = request.servedBy(shardCount);
         List<Claim.Evidence> before = new ArrayList<>(starts.size());
         List<Listing> listings = new ArrayList<>(starts.size());
         for (ListPartitions.Start start : starts) {
-            before.add(keys.evidenceFor(start.partition()));
+            before.add(evidenceFor(start.partition()));
             if (!before.getLast().claim().mayBeLost()) {
-                listings.add(keys.listing(start.partition(), start.after()));
+                listings.add(
+                        new Listing(
+                                start.partition(),
+                                request.bucket(),
+                                request.prefix(),
+                                start.after(),
+                                limit,
+                                bucket.conflict() == Conflict.LAST_WRITE_WINS,
+                                nowMillis));
             }
         }
         shard.engine()
                 .scan(
-                        new Listing.Merged.OfKeys(listings, keys.limit),
-                        result ->
-                                listener.accept(
-                                        result == null
-                                                ? rejection(shard, request, Reason.OVERLOADED)
-                                                : new ListPartitions.Pages(
-                                                        request.id(),
-                                                        shard.epoch(),
-                                                        shardCount,
-                                                        result.hasReachedLimit(),
-                                                        keys.pagesOf(starts, before, result))));
+                        new Listing.Merged.OfKeys(listings, limit),
+                        result -> listener.accept(reply(starts, before, result)));
     }
 
-    private List<PartitionPage> pagesOf(
+    private PeerReply reply(
             List<ListPartitions.Start> starts,
             List<Claim.Evidence> before,
-            Listing.Merged.Pages<byte[]> result) {
+            Listing.Merged.@Nullable Pages<byte[]> result) {
+        if (result == null) {
+            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.OVERLOADED);
+        }
         List<PartitionPage> pages = new ArrayList<>(starts.size());
         Iterator<Page<byte[], byte[]>> scanned = result.pages().iterator();
         for (int i = 0; i < starts.size(); i++) {
@@ -121,15 +87,13 @@ public final class KeyListings {
                                 isVerified(starts.get(i).partition(), before.get(i))));
             }
         }
-        return pages;
-    }
-
-    private Listing listing(PartitionId partition, byte @Nullable [] after) {
-        return new Listing(partition, bucket, prefix, after, limit, lastWriteWins, nowMillis);
+        return new ListPartitions.Pages(
+                request.id(), shard.epoch(), shardCount, result.hasReachedLimit(), pages);
     }
 
     private Claim.Evidence evidenceFor(PartitionId partition) {
-        return shard.trust().evidenceFor(partition, bucket, readQuorum.n(), readQuorum.required());
+        return shard.trust()
+                .evidenceFor(partition, request.bucket(), readQuorum.n(), readQuorum.required());
     }
 
     /** A repair that ends during the scan may have added keys that the scan has missed. */
@@ -140,9 +104,5 @@ public final class KeyListings {
     /** A page of a damaged or lost range could omit keys silently. */
     private static Reason reasonFor(Claim.Evidence evidence) {
         return evidence.claim() == Claim.LOST ? Reason.DATA_LOST : Reason.STORAGE_FAILED;
-    }
-
-    private static PeerReply rejection(ShardContext shard, PeerRequest<?> request, Reason reason) {
-        return new PeerReply.Refused(request.id(), shard.epoch(), reason);
     }
 }

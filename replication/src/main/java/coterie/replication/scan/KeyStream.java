@@ -11,7 +11,6 @@ import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.RegisterReply.Listed;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.KeyRange;
 import java.util.ArrayDeque;
@@ -30,26 +29,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyStream {
 
-    /** The minimum number of keys to request at a time. */
-    static final int MIN_PAGE_KEYS = 8;
-
     final StreamGroup group;
 
-    private final ListOperation<?> listing;
+    private final ListOperation listing;
     private final ShardContext shard;
     private final ListRequest request;
     private final Deque<Listed.Entry> page = new ArrayDeque<>(0);
     private @Nullable NodeId replica;
     private byte @Nullable [] resumeAfter;
     private long pageBytes;
-    private int limit;
-    private int sharedLimit;
-    private int lastSharedLimit;
     private int replyNumber;
-    private int expansionLimit = MIN_PAGE_KEYS;
-    private boolean withRuns = true;
+
+    /** How many keys to request at least. The request's other partitions may raise it. */
+    private int limit;
+
+    private int lastSharedLimit;
+    private int lastExpansionLimit = ListOperation.MIN_PAGE_KEYS;
+    private boolean isExpandingRun;
     private boolean isAwaitingPage = true;
-    private boolean isExhausted;
+
     private boolean isVerified;
     private boolean hasReplacedLaggingReplica;
 
@@ -62,13 +60,11 @@ final class KeyStream {
     /** At most once for each page, so that slow replicas do not take turns for ever. */
     private boolean hasBypassed;
 
-    KeyStream(
-            ListOperation<?> listing, ShardContext shard, ListRequest request, StreamGroup group) {
+    KeyStream(ListOperation listing, ShardContext shard, ListRequest request, StreamGroup group) {
         this.listing = listing;
         this.shard = shard;
         this.request = request;
         this.group = group;
-        this.limit = listing.pageLimit(1);
     }
 
     @Nullable NodeId replica() {
@@ -84,11 +80,11 @@ final class KeyStream {
     }
 
     boolean isPaused() {
-        return page.isEmpty() && !isExhausted && !isAwaitingPage;
+        return page.isEmpty() && resumeAfter != null && !isAwaitingPage;
     }
 
     boolean isExhausted() {
-        return isExhausted;
+        return resumeAfter == null && !isAwaitingPage;
     }
 
     /** The next key, or the key after which the stream is paused. */
@@ -112,18 +108,12 @@ final class KeyStream {
         return replyNumber;
     }
 
-    boolean withRuns() {
-        return withRuns;
+    boolean isExpandingRun() {
+        return isExpandingRun;
     }
 
-    /** How many keys to request, if the request is for this partition alone. */
     int limit() {
-        return withRuns ? limit : expansionLimit;
-    }
-
-    /** How many keys to request at least, if the request is for several partitions. */
-    int sharedLimit() {
-        return sharedLimit;
+        return limit;
     }
 
     boolean hasKeys() {
@@ -140,7 +130,7 @@ final class KeyStream {
 
     /** Whether the stream is in a run of deleted keys, whose ballots it does not know. */
     boolean isInRun() {
-        return withRuns && hasKeys() && head().isEndOfRun();
+        return !isExpandingRun && hasKeys() && head().isEndOfRun();
     }
 
     /**
@@ -174,16 +164,17 @@ final class KeyStream {
      * @param missingKeys how many more keys the listing needs
      */
     void resume(byte[] mergedKey, int missingKeys) {
-        withRuns = true;
+        isExpandingRun = false;
         // Doubling bounds the number of requests if most keys turn out to be deleted or expired.
-        sharedLimit = Math.max(missingKeys, Math.min(2 * lastSharedLimit, ListRequest.MAX_LIMIT));
+        limit = Math.max(missingKeys, Math.min(2 * lastSharedLimit, ListRequest.MAX_LIMIT));
         startAfter(hasKeys() ? mergedKey : resumeAfter);
     }
 
     /** Fetches the keys of the current run separately, starting at this key. */
     void expandRunFrom(byte[] key) {
-        withRuns = false;
-        expansionLimit = Math.min(2 * expansionLimit, ListRequest.MAX_LIMIT);
+        isExpandingRun = true;
+        lastExpansionLimit = Math.min(2 * lastExpansionLimit, ListRequest.MAX_LIMIT);
+        limit = lastExpansionLimit;
         startAfter(KeyRange.predecessor(key));
     }
 
@@ -191,7 +182,7 @@ final class KeyStream {
         page.clear();
         resumeAfter = key;
         isAwaitingPage = true;
-        isExhausted = false;
+
         wasRejected = false;
         hasBypassed = false;
         awaitedSinceNanos = shard.environment().nanos();
@@ -242,14 +233,7 @@ final class KeyStream {
         replyNumber = number;
         isVerified = next.isVerified();
         resumeAfter = next.resumeAfter();
-        isExhausted = resumeAfter == null;
-        // Small pages would take too long to skip a long run of deleted keys.
-        boolean hasOnlyDeletedKeys = hasKeys() && page.stream().noneMatch(Listed.Entry::isPresent);
-        // A collection puts a long run of consecutive keys into one stream.
-        boolean shouldGrowPage = hasOnlyDeletedKeys || Key.hasCollections(request.bucket());
-        int maxLimit = hasOnlyDeletedKeys ? ListRequest.MAX_LIMIT : request.limit() + 1;
-        limit = shouldGrowPage ? Math.min(2 * limit, maxLimit) : listing.pageLimit(1);
-        if (page.isEmpty() && !isExhausted && !mayPause) {
+        if (page.isEmpty() && resumeAfter != null && !mayPause) {
             startAfter(resumeAfter);
         } else {
             isAwaitingPage = false;
@@ -336,7 +320,7 @@ final class KeyStream {
 
     private void end() {
         isAwaitingPage = false;
-        isExhausted = true;
+        resumeAfter = null;
         listing.onWaitEnded(this);
     }
 }

@@ -49,10 +49,11 @@ import org.jspecify.annotations.Nullable;
  * <p>With an {@link AllReplicasPlan}, a partition starts with a stream for every replica, and drops
  * those that fail or are too slow. Ordinary keys have no ballots, so a {@link DeletedKeyCheck}
  * decides on the keys that only some streams have.
- *
- * @param <R> a replica's reply
  */
-public final class ListOperation<R extends PeerReply> extends ScanOperation<ListOutcome> {
+public final class ListOperation extends ScanOperation<ListOutcome> {
+
+    /** The minimum number of keys to request at a time. */
+    static final int MIN_PAGE_KEYS = 8;
 
     /** The merge pauses after this many keys, so that the shard can serve other requests. */
     static final int MAX_MERGED_PER_TASK = 2_048;
@@ -63,9 +64,9 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
     static final int MAX_LOOKAHEAD_KEYS = 256;
 
     private final ListRequest request;
-    private final ListingSource<R> source;
+    private final ListingSource source;
     private final List<PartitionId> partitions;
-    private final PageRequests<R> pageRequests;
+    private final PageRequests pageRequests;
     private final Function<PreferenceList, ListingPlan> planner;
     private final SortedSet<byte[]> listedKeys = new TreeSet<>(Arrays::compareUnsigned);
     private final List<DisputedKey> disputedKeys = new ArrayList<>();
@@ -85,7 +86,7 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
     public ListOperation(
             ShardContext shard,
             ListRequest request,
-            ListingSource<R> source,
+            ListingSource source,
             Consumer<ListOutcome> listener) {
         this(
                 shard,
@@ -98,7 +99,7 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
     ListOperation(
             ShardContext shard,
             ListRequest request,
-            ListingSource<R> source,
+            ListingSource source,
             Function<PreferenceList, ListingPlan> planner,
             Consumer<ListOutcome> listener) {
         // A healthy replica may need more than the fallback delay to scan all its partitions.
@@ -112,7 +113,7 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
                 Key.isWithinOneCollection(request.bucket(), request.prefix())
                         ? List.of(partitioner.of(Key.of(request.bucket(), request.prefix())))
                         : partitioner.all();
-        this.pageRequests = new PageRequests<>(this, shard, request, source);
+        this.pageRequests = new PageRequests(this, shard, request, source);
     }
 
     public void start() {
@@ -165,8 +166,7 @@ public final class ListOperation<R extends PeerReply> extends ScanOperation<List
     /** How many keys to request from this many partitions: twice their share, if not all. */
     int pageLimit(int partitionCount) {
         int share = request.limit() * partitionCount;
-        return Math.min(
-                request.limit() + 1, KeyStream.MIN_PAGE_KEYS + 2 * share / partitions.size());
+        return Math.min(request.limit() + 1, MIN_PAGE_KEYS + 2 * share / partitions.size());
     }
 
     void requestPage(PageRequests.Fetch fetch) {

@@ -3,36 +3,20 @@ package coterie.replication.scan;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerReply.PartitionPage;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * A key space that can be listed. It defines which replicas hold the keys, and how to request a
- * page from them.
- *
- * @param <R> a replica's reply
- */
-public interface ListingSource<R extends PeerReply> {
+/** A key space that can be listed. It defines which replicas hold the keys. */
+public interface ListingSource {
 
     /** How many replicas of each preference list must respond. */
     QuorumSpec quorum();
 
     /** The preference lists that a listing of the partition currently uses. */
     List<PreferenceList> preferenceLists(PartitionId partition);
-
-    /**
-     * Builds the request for a replica's next page of a single partition.
-     *
-     * @param withRuns whether the replica may combine consecutive deleted keys into one entry
-     */
-    PeerRequest<R> pageRequest(PeerRequest.ListKeys keys, boolean withRuns);
-
-    PartitionPage toPage(R reply);
 
     boolean isStrong();
 

@@ -10,8 +10,6 @@ import coterie.replication.quorum.ReadPurpose;
 import coterie.replication.quorum.replica.Replica;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerReply.PartitionPage;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
@@ -30,21 +28,11 @@ record OrdinaryKeyListingSource(
         QuorumSpec quorum,
         boolean requiresVerifiedReplicas,
         boolean mustBeComplete)
-        implements ListingSource<PeerReply.Keys> {
+        implements ListingSource {
 
     @Override
     public List<PreferenceList> preferenceLists(PartitionId partition) {
         return List.of(shard.placement().readList(partition, quorum.n(), quorum.kind()));
-    }
-
-    @Override
-    public PeerRequest<PeerReply.Keys> pageRequest(PeerRequest.ListKeys keys, boolean withRuns) {
-        return keys;
-    }
-
-    @Override
-    public PartitionPage toPage(PeerReply.Keys reply) {
-        return PartitionPage.ofOrdinaryKeys(reply.keys(), reply.resumeAfter(), reply.complete());
     }
 
     @Override

@@ -2,13 +2,12 @@ package coterie.replication.scan;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ListRequest;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.CallFailure;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.PartitionPage;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ListPartitions;
+import coterie.replication.transport.message.RegisterRequest.ListRegisters;
 import coterie.ring.NodeId;
 import coterie.storage.ShardMap;
 import java.util.ArrayList;
@@ -18,12 +17,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Sends the requests of a listing's streams. Those for one shard of a replica share a message.
- *
- * @param <R> a replica's reply for a single partition
- */
-final class PageRequests<R extends PeerReply> {
+/** Sends the requests of a listing's streams. Those for one shard of a replica share a message. */
+final class PageRequests {
 
     /** Limits the size of a message, if the partitions continue after different keys. */
     static final int MAX_POSITION_BYTES = 128 << 10;
@@ -41,18 +36,15 @@ final class PageRequests<R extends PeerReply> {
 
     private record ReplicaShard(NodeId replica, int index) {}
 
-    private final ListOperation<R> listing;
+    private final ListOperation listing;
     private final ShardContext shard;
     private final ListRequest request;
-    private final ListingSource<R> source;
+    private final ListingSource source;
     private List<Fetch> unsent = new ArrayList<>();
     private int replyCount;
 
     PageRequests(
-            ListOperation<R> listing,
-            ShardContext shard,
-            ListRequest request,
-            ListingSource<R> source) {
+            ListOperation listing, ShardContext shard, ListRequest request, ListingSource source) {
         this.listing = listing;
         this.shard = shard;
         this.request = request;
@@ -70,42 +62,38 @@ final class PageRequests<R extends PeerReply> {
     void flush() {
         List<Fetch> fetches = unsent;
         unsent = new ArrayList<>();
-        boolean mayShare = shard.rings().metadata().supports(ClusterVersion.V0_9);
+
         Map<ReplicaShard, List<Fetch>> byShard = new LinkedHashMap<>();
         for (Fetch fetch : fetches) {
-            if (mayShare && fetch.stream().withRuns()) {
+            if (fetch.stream().isExpandingRun()) {
+                sendExpansion(fetch);
+            } else {
                 int index =
                         shard.peers().shardsOf(fetch.replica()).shardOf(fetch.start().partition());
                 byShard.computeIfAbsent(
                                 new ReplicaShard(fetch.replica(), index), _ -> new ArrayList<>())
                         .add(fetch);
-            } else {
-                sendAlone(fetch);
             }
         }
         byShard.forEach((to, shared) -> send(to.replica(), shared));
     }
 
-    /** Before cluster version 0.9, and for the keys of a run. */
-    private void sendAlone(Fetch fetch) {
-        if (!fetch.isAwaited()) {
-            return;
+    /** Only strong keys have runs. */
+    private void sendExpansion(Fetch fetch) {
+        if (fetch.isAwaited()) {
+            listing.send(
+                    fetch.replica(),
+                    id ->
+                            new ListRegisters(
+                                    id,
+                                    shard.epoch(),
+                                    request.bucket(),
+                                    request.prefix(),
+                                    fetch.stream().limit(),
+                                    fetch.start()),
+                    reply -> onPage(fetch, reply.toPage(), ++replyCount, false),
+                    failure -> onFailure(fetch, failure));
         }
-        listing.send(
-                fetch.replica(),
-                id ->
-                        source.pageRequest(
-                                new PeerRequest.ListKeys(
-                                        id,
-                                        shard.epoch(),
-                                        fetch.start().partition(),
-                                        request.bucket(),
-                                        request.prefix(),
-                                        fetch.start().after(),
-                                        fetch.stream().limit()),
-                                fetch.stream().withRuns()),
-                reply -> onPage(fetch, source.toPage(reply), ++replyCount, false),
-                failure -> onFailure(fetch, failure));
     }
 
     private void send(NodeId replica, List<Fetch> candidates) {
@@ -149,7 +137,7 @@ final class PageRequests<R extends PeerReply> {
     private int sharedLimit(List<Fetch> fetches) {
         int limit = listing.pageLimit(fetches.size());
         for (Fetch fetch : fetches) {
-            limit = Math.max(limit, fetch.stream().sharedLimit());
+            limit = Math.max(limit, fetch.stream().limit());
         }
         return limit;
     }

@@ -53,7 +53,7 @@ public record ScanCoordinator(ShardContext shard, Replica replica) {
                         || !overlapsAllRegions(mustBeComplete, kind, bucket);
         ClusterCoverage coverage =
                 new ClusterCoverage(shard, request.n(), mustBeComplete ? kind : null, namesRegions);
-        new ListOperation<>(
+        new ListOperation(
                         shard,
                         request,
                         new OrdinaryKeyListingSource(

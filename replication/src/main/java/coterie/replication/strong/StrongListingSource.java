@@ -5,11 +5,7 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.scan.ListingSource;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerReply.Reason;
-import coterie.replication.transport.message.PeerRequest;
-import coterie.replication.transport.message.RegisterReply.Listed;
-import coterie.replication.transport.message.RegisterRequest.ListRegisters;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
 import java.util.List;
@@ -21,7 +17,7 @@ import java.util.List;
  * <p>Replies include deleted keys, singly or as runs. A replica that missed a delete still holds
  * the value, and only the tombstone's higher ballot shows that it is gone.
  */
-record StrongListingSource(ShardContext shard) implements ListingSource<Listed> {
+record StrongListingSource(ShardContext shard) implements ListingSource {
 
     @Override
     public QuorumSpec quorum() {
@@ -34,17 +30,6 @@ record StrongListingSource(ShardContext shard) implements ListingSource<Listed> 
     @Override
     public List<PreferenceList> preferenceLists(PartitionId partition) {
         return StrongPlacement.preferenceLists(shard, partition);
-    }
-
-    @Override
-    public PeerRequest<Listed> pageRequest(PeerRequest.ListKeys keys, boolean withRuns) {
-        return new ListRegisters(keys, withRuns);
-    }
-
-    @Override
-    public PartitionPage toPage(Listed reply) {
-        byte[] resumeAfter = reply.hasMore() ? reply.entries().getLast().key() : null;
-        return new PartitionPage(reply.entries(), resumeAfter, true, null);
     }
 
     @Override

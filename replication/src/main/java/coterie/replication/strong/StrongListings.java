@@ -13,25 +13,21 @@ import coterie.replication.strong.register.RegisterState;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerReply.Reason;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.RegisterReply.Listed;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.replication.transport.message.RegisterRequest.ListRegisters;
 import coterie.ring.Key;
-import coterie.ring.PartitionId;
 import coterie.storage.DeletedRun;
 import coterie.storage.Listing;
 import coterie.storage.Page;
 import coterie.storage.RangeEntry;
 import coterie.storage.RegisterListing;
 import coterie.storage.RegisterRow;
-import coterie.storage.TableScan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the listings of strong keys on a replica.
@@ -43,118 +39,96 @@ record StrongListings(
         MaintenanceListener maintenance,
         BiConsumer<StrongRequest, Consumer<StrongOutcome>> reader) {
 
-    /** Serves one partition. */
-    void serve(ListRegisters request, Consumer<PeerReply> listener) {
-        PeerRequest.ListKeys keys = request.keys();
-        RegisterListing listing =
-                listing(
-                        keys.partition(),
-                        keys.bucket(),
-                        keys.prefix(),
-                        keys.after(),
-                        keys.limit(),
-                        request.withRuns());
-        scan(
-                request,
-                listing,
-                listener,
-                result -> {
-                    Key last = result.page().resumeAfter();
-                    Pages pages = new Pages();
-                    pages.add(
-                            result.partitionRow(),
-                            new Page<>(
-                                    result.page().entries(), last == null ? null : last.bytes()));
-                    pages.resolveIntents(
-                            resolved -> listener.accept(reply(request, resolved.getFirst())));
-                });
-    }
-
-    private PeerReply reply(ListRegisters request, PartitionPage page) {
-        Reason rejection = page.rejection();
-        return rejection != null
-                ? new PeerReply.Refused(request.id(), shard.epoch(), rejection)
-                : new Listed(
-                        request.id(), request.epoch(), page.entries(), page.resumeAfter() != null);
-    }
-
     /** Serves those of the partitions that this shard owns. */
     void serve(ListPartitions request, int shardCount, Consumer<PeerReply> listener) {
-        int limit = Math.clamp(request.limit(), 1, ListRequest.MAX_LIMIT + 1);
-        List<RegisterListing> listings = new ArrayList<>();
-        for (ListPartitions.Start start : request.servedBy(shardCount)) {
-            listings.add(
-                    listing(
-                            start.partition(),
-                            request.bucket(),
-                            request.prefix(),
-                            start.after(),
-                            limit,
-                            true));
-        }
-        scan(
-                request,
-                new Listing.Merged.OfRegisters(listings, limit),
-                listener,
-                result -> {
-                    Pages pages = new Pages();
-                    for (int i = 0; i < listings.size(); i++) {
-                        pages.add(result.partitionRows().get(i), result.keys().pages().get(i));
-                    }
-                    pages.resolveIntents(resolved ->
-                            listener.accept(
-                                    new ListPartitions.Pages(
-                                            request.id(),
-                                            request.epoch(),
-                                            shardCount,
-                                            result.keys().hasReachedLimit(),
-                                            resolved)));
-                });
+        serve(request, shardCount, DeletedRun.UNLIMITED, listener);
     }
 
-    private static RegisterListing listing(
-            PartitionId partition,
-            String bucket,
-            byte[] prefix,
-            byte @Nullable [] after,
-            int limit,
-            boolean withRuns) {
-        return new RegisterListing(
-                new Listing(
-                        partition,
-                        bucket,
-                        prefix,
-                        after,
-                        Math.clamp(limit, 1, RegisterRequest.MAX_REGISTERS)),
-                RegisterRequest.MAX_PAGE_BYTES,
-                withRuns ? DeletedRun.UNLIMITED : DeletedRun.DISABLED,
-                VotedTombstones.INSTANCE);
+    /** Serves one partition, without runs. */
+    void serve(ListRegisters request, Consumer<PeerReply> listener) {
+        ListPartitions listing =
+                new ListPartitions(
+                        request.id(),
+                        request.epoch(),
+                        true,
+                        request.bucket(),
+                        request.prefix(),
+                        Math.min(request.limit(), RegisterRequest.MAX_REGISTERS),
+                        List.of(request.start()));
+        serve(listing, 1, DeletedRun.DISABLED, reply -> listener.accept(toListed(reply)));
+    }
+
+    private PeerReply toListed(PeerReply reply) {
+        if (!(reply instanceof ListPartitions.Pages pages)) {
+            return reply;
+        }
+        PartitionPage page = pages.pages().getFirst();
+        Reason rejection = page.rejection();
+        return rejection != null
+                ? new PeerReply.Refused(reply.id(), shard.epoch(), rejection)
+                : new Listed(reply.id(), reply.epoch(), page.entries(), page.resumeAfter() != null);
     }
 
     /** A result counts only if the replica was in the request's epoch throughout the scan. */
-    private <P> void scan(
-            PeerRequest<?> request,
-            TableScan<P> scan,
-            Consumer<PeerReply> onRejected,
-            Consumer<P> onResult) {
+    private void serve(
+            ListPartitions request, int shardCount, int maxRunKeys, Consumer<PeerReply> listener) {
         PeerReply rejection = StrongReplica.rejectionIfNotReady(shard, request);
         if (rejection != null) {
-            onRejected.accept(rejection);
+            listener.accept(rejection);
             return;
         }
         shard.engine()
                 .scan(
-                        scan,
+                        scanFor(request, shardCount, maxRunKeys),
                         result -> {
                             if (result != null && request.epoch().equals(shard.epoch())) {
-                                onResult.accept(result);
+                                reply(request, shardCount, result, listener);
                             } else {
                                 Reason reason =
                                         result == null ? Reason.OVERLOADED : Reason.OTHER_EPOCH;
-                                onRejected.accept(
+                                listener.accept(
                                         new PeerReply.Refused(request.id(), shard.epoch(), reason));
                             }
                         });
+    }
+
+    private static Listing.Merged.OfRegisters scanFor(
+            ListPartitions request, int shardCount, int maxRunKeys) {
+        int limit = Math.clamp(request.limit(), 1, ListRequest.MAX_LIMIT + 1);
+        List<RegisterListing> listings = new ArrayList<>();
+        for (ListPartitions.Start start : request.servedBy(shardCount)) {
+            listings.add(
+                    new RegisterListing(
+                            new Listing(
+                                    start.partition(),
+                                    request.bucket(),
+                                    request.prefix(),
+                                    start.after(),
+                                    Math.min(limit, RegisterRequest.MAX_REGISTERS)),
+                            RegisterRequest.MAX_PAGE_BYTES,
+                            maxRunKeys,
+                            VotedTombstones.INSTANCE));
+        }
+        return new Listing.Merged.OfRegisters(listings, limit);
+    }
+
+    private void reply(
+            ListPartitions request,
+            int shardCount,
+            Listing.Merged.RegisterPages result,
+            Consumer<PeerReply> listener) {
+        Pages pages = new Pages();
+        for (int i = 0; i < result.partitionRows().size(); i++) {
+            pages.add(result.partitionRows().get(i), result.keys().pages().get(i));
+        }
+        pages.resolveIntents(resolved ->
+                listener.accept(
+                        new ListPartitions.Pages(
+                                request.id(),
+                                request.epoch(),
+                                shardCount,
+                                result.keys().hasReachedLimit(),
+                                resolved)));
     }
 
     /** A key that a transaction is creating or deleting, and its place in the reply. */

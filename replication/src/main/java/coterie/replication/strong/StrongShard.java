@@ -217,7 +217,7 @@ public final class StrongShard {
                                         request.after(),
                                         request.limit(),
                                         remainingNanos);
-                        new ListOperation<>(shard, remainingRequest, listing, releasingListener)
+                        new ListOperation(shard, remainingRequest, listing, releasingListener)
                                 .start();
                     });
         }

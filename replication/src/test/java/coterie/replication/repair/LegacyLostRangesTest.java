@@ -20,7 +20,7 @@ import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
-import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest.IsWhole;
 import coterie.ring.Epoch;
@@ -110,11 +110,12 @@ class LegacyLostRangesTest {
         review(marker);
         Epoch epoch = n1.context.epoch();
 
-        assertThat(
-                        n1.serve(
-                                new PeerRequest.ListKeys(
-                                        1, epoch, partition, "b", new byte[0], null, 1)))
-                .isEqualTo(new PeerReply.Refused(1, epoch, reason));
+        var start = new ListPartitions.Start(partition, null);
+        PeerReply reply =
+                n1.serve(new ListPartitions(1, epoch, false, "b", new byte[0], 1, List.of(start)));
+
+        assertThat(((ListPartitions.Pages) reply).pages())
+                .containsExactly(PeerReply.PartitionPage.rejected(reason));
     }
 
     @ParameterizedTest

@@ -260,8 +260,7 @@ class ListingCoverageTest {
     private void dropScansTo(String node) {
         cluster.setMessageFilter((to, message) ->
                 !to.value().equals(node)
-                        || !(message instanceof PeerRequest.ListKeys
-                                || message instanceof ListPartitions
+                        || !(message instanceof ListPartitions
                                 || message instanceof PeerRequest.ReadRange));
     }
 

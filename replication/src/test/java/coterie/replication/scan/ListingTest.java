@@ -12,7 +12,6 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.testkit.ScriptedCluster;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.ring.Key;
 import coterie.ring.property.Property;
@@ -189,10 +188,8 @@ class ListingTest {
     @Test
     void failedListingReportsTheRequiredCountAndEachReplicaState() {
         setReplicaCount(5);
-        cluster.setMessageFilter((to, message) ->
-                to.value().equals("n1")
-                        || !(message instanceof PeerRequest.ListKeys
-                                || message instanceof ListPartitions));
+        cluster.setMessageFilter(
+                (to, message) -> to.value().equals("n1") || !(message instanceof ListPartitions));
         List<ListOutcome> outcomes = new ArrayList<>();
         cluster.node("n1")
                 .ordinaryKeys()

@@ -4,13 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
+import coterie.replication.api.Coverage;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.ReplicaCount;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.testkit.Frames;
 import coterie.replication.testkit.ScriptedCluster;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -20,7 +19,9 @@ import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedSet;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +39,8 @@ class SharedListingTest {
                     VALUE.context(),
                     ShardFixture.siblingsWithCounter(2, Tombstone.TOMBSTONE).values().getFirst());
 
-    private static ScriptedCluster cluster(int nodes, int partitions, ClusterVersion version) {
-        ScriptedCluster cluster = new ScriptedCluster(nodes, partitions, version);
+    private static ScriptedCluster cluster(int nodes, int partitions) {
+        ScriptedCluster cluster = new ScriptedCluster(nodes, partitions);
         for (int i = 1; i <= nodes; i++) {
             cluster.engine("n" + i)
                     .updatePendingRepairs(
@@ -74,30 +75,30 @@ class SharedListingTest {
     }
 
     @Test
-    void pagesEqualThoseOfOneRequestForEachPartition() {
-        Property.forAll(
-                40,
-                RandomGenerator::nextLong,
-                seed ->
-                        assertThat(pages(seed, ClusterVersion.LATEST))
-                                .isEqualTo(pages(seed, ClusterVersion.V0_8)));
+    void pagesHaveExactlyTheLiveKeys() {
+        Property.forAll(40, RandomGenerator::nextLong, SharedListingTest::checkPages);
     }
 
     /** Lists replicas that have missed writes and deletes, with a member down or a ring change. */
-    private static List<String> pages(long seed, ClusterVersion version) {
+    private static void checkPages(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         int nodes = random.nextInt(3, 7);
-        ScriptedCluster cluster = cluster(nodes, 1 << random.nextInt(3, 7), version);
+        ScriptedCluster cluster = cluster(nodes, 1 << random.nextInt(3, 7));
         String bucket = random.nextBoolean() ? "b" : "c@";
+        SortedSet<String> live = new TreeSet<>();
         int deletedPercent = random.nextInt(101);
         for (int i = random.nextInt(150); i > 0; i--) {
-            Key key = Key.of(bucket, (random.nextInt(4) + "/" + i).getBytes(UTF_8));
+            String name = random.nextInt(4) + "/" + i;
+            Key key = Key.of(bucket, name.getBytes(UTF_8));
             store(cluster, key, VALUE, random.nextInt(9));
             if (random.nextInt(100) < deletedPercent) {
                 store(cluster, key, DELETED, random.nextInt(9));
+            } else {
+                live.add(name);
             }
         }
-        switch (random.nextInt(4)) {
+        int event = random.nextInt(4);
+        switch (event) {
             case 0 -> cluster.crash("n2");
             case 1 -> cluster.shard("n2").rejectReads(() -> true);
             case 2 -> {
@@ -109,16 +110,23 @@ class SharedListingTest {
         byte[] prefix = random.nextInt(4) == 0 ? new byte[] {'1'} : new byte[0];
         ReplicaCount r = random.nextBoolean() ? null : ReplicaCount.Symbolic.QUORUM;
         int limit = random.nextInt(1, 60);
-        List<String> pages = new ArrayList<>();
+        List<String> listed = new ArrayList<>();
         byte @Nullable [] after = null;
         do {
             ListRequest request =
                     new ListRequest(bucket, prefix, after, limit, r, null, TIMEOUT_NANOS);
             ListOutcome.Listed page = (ListOutcome.Listed) list(cluster, request);
-            pages.add(names(page) + " " + page.coverage());
+            listed.addAll(names(page));
             after = page.next();
+            assertThat(page.keys()).hasSizeBetween(after == null ? 0 : limit, limit);
+            assertThat(page.coverage())
+                    .isEqualTo(
+                            new Coverage(
+                                    event < 2 ? List.of(ScriptedCluster.id("n2")) : List.of(),
+                                    false));
         } while (after != null);
-        return pages;
+        assertThat(listed)
+                .containsExactlyElementsOf(prefix.length == 0 ? live : live.subSet("1", "2"));
     }
 
     private static List<String> names(ListOutcome.Listed page) {
@@ -126,15 +134,14 @@ class SharedListingTest {
     }
 
     private static int requestsBy(ScriptedCluster cluster, String node) {
-        return cluster.sentBy(node, ListPartitions.class).size()
-                + cluster.sentBy(node, PeerRequest.ListKeys.class).size();
+        return cluster.sentBy(node, ListPartitions.class).size();
     }
 
     /** The keys of a collection are all in one partition, which no estimate foresees. */
     @ParameterizedTest
     @CsvSource({"3, b, 10", "3, b, 300", "3, c@, 300", "8, b, 10", "8, b, 300", "8, c@, 300"})
     void pageTakesAtMostTwoRequestsForEachShard(int nodes, String bucket, int limit) {
-        ScriptedCluster cluster = cluster(nodes, 256, ClusterVersion.LATEST);
+        ScriptedCluster cluster = cluster(nodes, 256);
         List<String> names = IntStream.range(1_000, 1_600).mapToObj(i -> "k/" + i).toList();
         names.forEach(name -> store(cluster, Key.of(bucket, name.getBytes(UTF_8)), VALUE, -1));
 
@@ -153,7 +160,7 @@ class SharedListingTest {
 
     @Test
     void replicaSkipsDeletedKeysWithoutFurtherRequests() {
-        ScriptedCluster cluster = cluster(3, 64, ClusterVersion.LATEST);
+        ScriptedCluster cluster = cluster(3, 64);
         for (int i = 1_000; i < 1_600; i++) {
             store(cluster, ShardFixture.key(i), i < 1_590 ? DELETED : VALUE, -1);
         }
@@ -164,7 +171,7 @@ class SharedListingTest {
 
     @Test
     void longKeysFitIntoTheSmallestFrame() {
-        ScriptedCluster cluster = cluster(1, 16, ClusterVersion.LATEST);
+        ScriptedCluster cluster = cluster(1, 16);
         List<String> names =
                 IntStream.range(1_000, 4_000).mapToObj(i -> i + "x".repeat(396)).toList();
         names.forEach(name -> store(cluster, Key.of("b", name.getBytes(UTF_8)), VALUE, -1));

@@ -148,12 +148,6 @@ final class FaultInjector {
 
     private static Message withoutFirstKeys(Message message) {
         return switch (message) {
-            case PeerReply.Keys keys when !keys.keys().isEmpty() ->
-                    new PeerReply.Keys(
-                            keys.id(),
-                            keys.epoch(),
-                            keys.keys().subList(1, keys.keys().size()),
-                            keys.resumeAfter());
             case ListPartitions.Pages reply ->
                     new ListPartitions.Pages(
                             reply.id(),

@@ -69,8 +69,6 @@ final class TranscriptFormatter {
             case WriteRequest.DeliverHint deliver ->
                     "DeliverHint " + deliver.key() + " " + of(deliver.record().siblings());
             case WriteRequest.ForwardWrite write -> of(write);
-            case PeerRequest.ListKeys list ->
-                    "ListKeys " + list.bucket() + " of " + list.partition();
             case ListPartitions list -> "ListPartitions " + list.bucket();
             case ReadRange range -> "ReadRange " + range.fetch().keys().bucket();
             case PeerReply.RangePage page -> "RangePage, " + page.rows().size();
@@ -86,8 +84,8 @@ final class TranscriptFormatter {
             case RegisterReply.Digests digests -> "Digests, " + digests.digests().size();
             case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
             case RegisterReply.Registers page -> "Registers, " + page.registers().size();
-            case RegisterRequest.ListRegisters(var keys, _) ->
-                    "ListRegisters " + keys.bucket() + " of " + keys.partition();
+            case RegisterRequest.ListRegisters list ->
+                    "ListRegisters " + list.bucket() + " of " + list.start().partition();
             case RegisterReply.Listed page -> "Listed, " + page.entries().size();
             case RegisterRequest.Propose propose -> "Propose " + propose.key();
             case RegisterReply.AcceptorResponse response ->
@@ -105,7 +103,6 @@ final class TranscriptFormatter {
                     "HintDelivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
             case PeerReply.ForwardReply forwarded -> "ForwardReply " + of(forwarded.outcome());
             case ListPartitions.Pages reply -> "Pages, " + reply.pages().size();
-            case PeerReply.Keys keys -> "Keys, " + keys.keys().size();
             case WriteRequest.ReplicateDelta _,
                     WriteRequest.ReplicatePatch _,
                     FeedPeerRequest<?> _,

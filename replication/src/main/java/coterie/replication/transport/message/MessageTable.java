@@ -38,7 +38,7 @@ final class MessageTable {
                     row(0x01, PeerRequest.Read.class, PeerRequest.Read::decode),
                     row(0x02, WriteRequest.Replicate.class, WriteRequest.Replicate::decode),
                     row(0x03, WriteRequest.ForwardWrite.class, WriteRequest.ForwardWrite::decode),
-                    row(0x04, PeerRequest.ListKeys.class, PeerRequest.ListKeys::decode),
+                    // 0x04 and 0x84 were used before cluster version 0.9.
                     row(0x05, Gossip.Ping.class, Gossip.Ping::decode),
                     row(0x06, WriteRequest.DeliverHint.class, WriteRequest.DeliverHint::decode),
                     row(0x07, Gossip.PingRequest.class, Gossip.PingRequest::decode),
@@ -90,7 +90,6 @@ final class MessageTable {
                     row(0x81, PeerReply.ReadReply.class, PeerReply.ReadReply::decode),
                     row(0x82, Stored.class, Stored::decode),
                     row(0x83, PeerReply.ForwardReply.class, PeerReply.ForwardReply::decode),
-                    row(0x84, PeerReply.Keys.class, PeerReply.Keys::decode),
                     row(0x85, Gossip.Pong.class, Gossip.Pong::decode),
                     row(0x86, PeerReply.Refused.class, PeerReply.Refused::decode),
                     row(0x87, PeerReply.HintDelivered.class, PeerReply.HintDelivered::decode),

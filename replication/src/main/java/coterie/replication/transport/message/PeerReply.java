@@ -33,7 +33,6 @@ public sealed interface PeerReply extends Message
                 PeerReply.Stored,
                 PeerReply.HintDelivered,
                 PeerReply.ForwardReply,
-                PeerReply.Keys,
                 PeerRequest.ListPartitions.Pages,
                 PeerReply.RangePage,
                 PeerReply.Ack,
@@ -174,59 +173,6 @@ public sealed interface PeerReply extends Message
                 throws MalformedException {
             WriteOutcome outcome = OutcomeCodec.decode(in);
             return outcome == null ? null : new ForwardReply(id, epoch, outcome);
-        }
-    }
-
-    /**
-     * Live keys in byte order.
-     *
-     * @param resumeAfter the key after which the next page begins, or null at the end of the
-     *     partition
-     * @param complete false if the replica may have lost writes to these keys
-     */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Keys(
-            long id,
-            Epoch epoch,
-            List<byte[]> keys,
-            byte @Nullable [] resumeAfter,
-            boolean complete)
-            implements PeerReply {
-
-        private static final int WITH_RESUME = 1;
-
-        /** Keys may be missing. Older nodes neither set nor read this flag. */
-        private static final int INCOMPLETE = 2;
-
-        private static final int MIN_KEY_BYTES = 2;
-
-        /** Creates the reply of a replica that has lost no data. */
-        public Keys(long id, Epoch epoch, List<byte[]> keys, byte @Nullable [] resumeAfter) {
-            this(id, epoch, keys, resumeAfter, true);
-        }
-
-        @Override
-        public void encode(Output out) {
-            out.u8((resumeAfter != null ? WITH_RESUME : 0) | (complete ? 0 : INCOMPLETE));
-            out.varint(keys.size());
-            for (byte[] key : keys) {
-                MessageFields.putBytes(out, key);
-            }
-            if (resumeAfter != null) {
-                MessageFields.putBytes(out, resumeAfter);
-            }
-        }
-
-        static Keys decode(long id, Epoch epoch, Input in) throws MalformedException {
-            int flags = in.u8();
-            int count = in.count(MIN_KEY_BYTES);
-            List<byte[]> keys = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                keys.add(MessageFields.readBytes(in));
-            }
-            byte @Nullable [] resumeAfter =
-                    (flags & WITH_RESUME) != 0 ? MessageFields.readBytes(in) : null;
-            return new Keys(id, epoch, keys, resumeAfter, (flags & INCOMPLETE) == 0);
         }
     }
 

@@ -14,7 +14,6 @@ import coterie.storage.binary.Output;
 import coterie.storage.merkle.VersionDigest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 public sealed interface PeerRequest<R extends PeerReply> extends Message
         permits PeerRequest.Read,
                 WriteRequest,
-                PeerRequest.ListKeys,
                 PeerRequest.ListPartitions,
                 PeerRequest.Probe,
                 PeerRequest.ReportRequest,
@@ -164,80 +162,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                     (flags & WITH_HINTS) != 0,
                     (flags & WITH_KNOWN_DIGEST) != 0 ? MessageFields.readDigest(in) : null,
                     (flags & ONLY_MARKERS) != 0);
-        }
-    }
-
-    /**
-     * Requests the next live keys of a bucket in one partition. The reply is {@link
-     * PeerReply.Keys}.
-     */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
-    record ListKeys(
-            long id,
-            Epoch epoch,
-            PartitionId partition,
-            String bucket,
-            byte[] prefix,
-            byte @Nullable [] after,
-            int limit)
-            implements PeerRequest<PeerReply.Keys> {
-
-        private static final int WITH_AFTER = 1;
-
-        /** Only for {@link RegisterRequest.ListRegisters}. Older nodes ignore it. */
-        private static final int WITH_RUNS = 2;
-
-        @Override
-        public PartitionId partition(Partitioner partitioner) {
-            return partition;
-        }
-
-        @Override
-        public ResponseTiming responseTiming() {
-            return ResponseTiming.PROMPT;
-        }
-
-        @Override
-        public Class<PeerReply.Keys> replyType() {
-            return PeerReply.Keys.class;
-        }
-
-        @Override
-        public void encode(Output out) {
-            encode(out, false);
-        }
-
-        void encode(Output out, boolean withRuns) {
-            out.u16(partition.value());
-            MessageFields.putBucket(out, bucket);
-            out.u8((after != null ? WITH_AFTER : 0) | (withRuns ? WITH_RUNS : 0));
-            out.u32(limit);
-            MessageFields.putBytes(out, prefix);
-            if (after != null) {
-                MessageFields.putBytes(out, after);
-            }
-        }
-
-        static ListKeys decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return decode(id, epoch, in, (keys, _) -> keys);
-        }
-
-        /**
-         * @param toRequest also receives whether runs of deleted keys were requested
-         */
-        static <R> R decode(
-                long id, Epoch epoch, Input in, BiFunction<ListKeys, Boolean, R> toRequest)
-                throws MalformedException {
-            PartitionId partition = MessageFields.readPartition(in);
-            String bucket = MessageFields.readBucket(in);
-            int flags = in.u8();
-            int limit = MessageFields.readNonNegativeInt(in);
-            byte[] prefix = MessageFields.readBytes(in);
-            byte @Nullable [] after =
-                    (flags & WITH_AFTER) != 0 ? MessageFields.readBytes(in) : null;
-            return toRequest.apply(
-                    new ListKeys(id, epoch, partition, bucket, prefix, after, limit),
-                    (flags & WITH_RUNS) != 0);
         }
     }
 
@@ -401,9 +325,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     }
 
     /**
-     * Requests the next keys of a bucket in several partitions, from cluster version 0.9. It goes
-     * to the shard of the first partition, which serves those that it owns. Deleted strong keys
-     * come as runs.
+     * Requests the next keys of a bucket in several partitions. It goes to the shard of the first
+     * partition, which serves those that it owns. Deleted strong keys come as runs.
      *
      * @param limit how many keys are needed of all these partitions together
      */

@@ -162,6 +162,11 @@ public sealed interface RegisterReply extends PeerReply {
             }
         }
 
+        public PeerReply.PartitionPage toPage() {
+            byte[] resumeAfter = hasMore ? entries.getLast().key() : null;
+            return new PeerReply.PartitionPage(entries, resumeAfter, true, null);
+        }
+
         @Override
         public void encode(Output out) {
             out.u8(hasMore ? HAS_MORE : 0);

@@ -173,27 +173,25 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
     }
 
     /**
-     * Requests the next keys of a bucket in one partition, including deleted ones, in byte order.
-     * The reply is {@link RegisterReply.Listed}, or a rejection if the receiver is incomplete.
-     *
-     * @param keys the range, as for ordinary keys
+     * Expands a run of deleted keys that {@link PeerRequest.ListPartitions} has returned. It
+     * requests the next keys of a bucket in one partition, each deleted one with its ballot. The
+     * reply is {@link RegisterReply.Listed}, or a rejection if the receiver is incomplete.
      */
-    record ListRegisters(PeerRequest.ListKeys keys, boolean withRuns)
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record ListRegisters(
+            long id,
+            Epoch epoch,
+            String bucket,
+            byte[] prefix,
+            int limit,
+            ListPartitions.Start start)
             implements RegisterRequest<RegisterReply.Listed> {
 
-        @Override
-        public long id() {
-            return keys.id();
-        }
-
-        @Override
-        public Epoch epoch() {
-            return keys.epoch();
-        }
+        private static final int WITH_AFTER = 1;
 
         @Override
         public PartitionId partition(Partitioner partitioner) {
-            return keys.partition();
+            return start.partition();
         }
 
         @Override
@@ -208,11 +206,26 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
 
         @Override
         public void encode(Output out) {
-            keys.encode(out, withRuns);
+            byte[] after = start.after();
+            out.u16(start.partition().value());
+            MessageFields.putBucket(out, bucket);
+            out.u8(after != null ? WITH_AFTER : 0);
+            out.u32(limit);
+            MessageFields.putBytes(out, prefix);
+            if (after != null) {
+                MessageFields.putBytes(out, after);
+            }
         }
 
         static ListRegisters decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return ListKeys.decode(id, epoch, in, ListRegisters::new);
+            PartitionId partition = MessageFields.readPartition(in);
+            String bucket = MessageFields.readBucket(in);
+            boolean hasAfter = (in.u8() & WITH_AFTER) != 0;
+            int limit = MessageFields.readNonNegativeInt(in);
+            byte[] prefix = MessageFields.readBytes(in);
+            byte[] after = hasAfter ? MessageFields.readBytes(in) : null;
+            return new ListRegisters(
+                    id, epoch, bucket, prefix, limit, new ListPartitions.Start(partition, after));
         }
     }
 

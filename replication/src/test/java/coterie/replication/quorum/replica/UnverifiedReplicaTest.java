@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.LoneShard;
 import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -27,19 +26,6 @@ class UnverifiedReplicaTest {
                             n1.replicas(key).get(1),
                             PendingRepair.Reason.POSSIBLE_DATA_LOSS));
         }
-
-        PeerReply reply =
-                n1.serve(
-                        new PeerRequest.ListKeys(
-                                1,
-                                n1.context.epoch(),
-                                partition,
-                                key.bucket(),
-                                new byte[0],
-                                null,
-                                9));
-
-        assertThat(((PeerReply.Keys) reply).complete()).isNotEqualTo(isRefilling);
 
         PeerReply shared =
                 n1.serve(

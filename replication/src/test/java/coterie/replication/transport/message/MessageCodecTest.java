@@ -60,16 +60,14 @@ class MessageCodecTest {
                     assertThat(encode(decoded)).isEqualTo(bytes);
                     // Records with array components do not compare by content, so the byte
                     // comparison above covers them.
-                    if (!(message instanceof PeerRequest.ListKeys
-                                    || message instanceof ListPartitions
+                    if (!(message instanceof ListPartitions
                                     || message instanceof ListPartitions.Pages)
                             && !(message instanceof ReadRange)
                             && !(message instanceof FeedPeerRequest.Changes)
                             && !(message instanceof FeedPeerRequest.AwaitChanges)
                             && !(message instanceof PeerReply.RangePage)
                             && !(message instanceof RegisterRequest.ListRegisters)
-                            && !(message instanceof RegisterReply.Listed)
-                            && !(message instanceof PeerReply.Keys)) {
+                            && !(message instanceof RegisterReply.Listed)) {
                         assertThat(decoded).isEqualTo(message);
                     }
                     kinds.add(message.getClass());

@@ -169,7 +169,6 @@ final class MessageExamples {
         int replicaCount = random.nextInt(1, 10);
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
         return switch (random.nextInt(12)) {
-            case 11 -> listing(id, epoch, random);
             case 10 -> range(id, epoch, random);
             case 5, 6 -> RepairExamples.request(id, epoch, random);
             case 7 ->
@@ -220,15 +219,7 @@ final class MessageExamples {
                             random.nextBoolean(),
                             writeOptions(replicaCount, random),
                             0);
-            default ->
-                    new PeerRequest.ListKeys(
-                            id,
-                            epoch,
-                            PartitionId.of(random.nextInt(4_096)),
-                            key.bucket(),
-                            Gen.bytes(0, 9).generate(random),
-                            random.nextBoolean() ? KEYS.generate(random) : null,
-                            random.nextInt(Integer.MAX_VALUE));
+            default -> listing(id, epoch, random);
         };
     }
 
@@ -309,13 +300,6 @@ final class MessageExamples {
             case 1 ->
                     new PeerReply.Stored(
                             id, epoch, id % 2 == 0 ? null : new PositionReport(epoch, id, 8, 9));
-            case 2 ->
-                    new PeerReply.Keys(
-                            id,
-                            epoch,
-                            Gen.lists(KEYS, 0, 9).generate(random),
-                            random.nextBoolean() ? KEYS.generate(random) : null,
-                            random.nextBoolean());
             case 3 ->
                     new PeerReply.Refused(
                             id,

@@ -242,41 +242,6 @@ class MessageLayoutTest {
     }
 
     @Test
-    void encodesListings() {
-        assertLayout(
-                new PeerRequest.ListKeys(
-                        ID,
-                        EPOCH,
-                        new PartitionId(63),
-                        "b",
-                        new byte[] {1},
-                        new byte[] {1, 2},
-                        100),
-                "04"
-                        + HEADER
-                        + "003f"
-                        + "01"
-                        + "62"
-                        + "01"
-                        + "00000064"
-                        + "01"
-                        + "01"
-                        + "02"
-                        + "0102");
-        assertLayout(
-                new PeerRequest.ListKeys(
-                        ID, EPOCH, new PartitionId(63), "b", new byte[0], null, 100),
-                "04" + HEADER + "003f" + "01" + "62" + "00" + "00000064" + "00");
-        assertLayout(
-                new PeerReply.Keys(
-                        ID, EPOCH, List.of(new byte[] {5}, new byte[] {6, 7}), new byte[] {8}),
-                "84" + HEADER + "01" + "02" + "01" + "05" + "02" + "0607" + "01" + "08");
-        assertLayout(new PeerReply.Keys(ID, EPOCH, List.of(), null), "84" + HEADER + "00" + "00");
-        assertLayout(
-                new PeerReply.Keys(ID, EPOCH, List.of(), null, false), "84" + HEADER + "02" + "00");
-    }
-
-    @Test
     void encodesListingsOfSeveralPartitions() {
         byte[] key = {7};
         List<ListPartitions.Start> starts =

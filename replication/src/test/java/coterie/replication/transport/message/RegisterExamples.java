@@ -197,15 +197,14 @@ final class RegisterExamples {
             case 9 -> new RegisterReply.StaleKeys(id, epoch, List.of(KEYS.generate(random)));
             case 6 ->
                     new RegisterRequest.ListRegisters(
-                            new PeerRequest.ListKeys(
-                                    id,
-                                    epoch,
+                            id,
+                            epoch,
+                            KEYS.generate(random).bucket(),
+                            BYTES.generate(random),
+                            random.nextInt(Integer.MAX_VALUE),
+                            new PeerRequest.ListPartitions.Start(
                                     PartitionId.of(random.nextInt(4_096)),
-                                    KEYS.generate(random).bucket(),
-                                    BYTES.generate(random),
-                                    random.nextBoolean() ? BYTES.generate(random) : null,
-                                    random.nextInt(Integer.MAX_VALUE)),
-                            random.nextBoolean());
+                                    random.nextBoolean() ? BYTES.generate(random) : null));
             case 7 -> {
                 List<RegisterReply.Listed.Entry> entries =
                         Stream.generate(() ->

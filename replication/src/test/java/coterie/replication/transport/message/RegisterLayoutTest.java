@@ -18,6 +18,7 @@ import coterie.replication.strong.register.RecentWrites;
 import coterie.replication.strong.register.RegisterState;
 import coterie.replication.strong.register.RequestId;
 import coterie.replication.strong.register.Version;
+import coterie.replication.transport.message.PeerRequest.ListPartitions.Start;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -132,16 +133,12 @@ class RegisterLayoutTest {
         byte[] keyBytes = "k".getBytes(UTF_8);
         assertLayout(
                 new RegisterRequest.ListRegisters(
-                        new PeerRequest.ListKeys(
-                                0x102, EPOCH, new PartitionId(63), "b", keyBytes, keyBytes, 100),
-                        false),
+                        0x102, EPOCH, "b", keyBytes, 100, new Start(new PartitionId(63), keyBytes)),
                 "23" + HEADER + "003f" + "0162" + "01" + "00000064" + "016b" + "016b");
         assertLayout(
                 new RegisterRequest.ListRegisters(
-                        new PeerRequest.ListKeys(
-                                0x102, EPOCH, new PartitionId(63), "b", keyBytes, null, 100),
-                        true),
-                "23" + HEADER + "003f" + "0162" + "02" + "00000064" + "016b");
+                        0x102, EPOCH, "b", keyBytes, 100, new Start(new PartitionId(63), null)),
+                "23" + HEADER + "003f" + "0162" + "00" + "00000064" + "016b");
         assertLayout(
                 new RegisterReply.Listed(
                         0x102,
