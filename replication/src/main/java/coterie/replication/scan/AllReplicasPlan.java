@@ -28,15 +28,13 @@ import org.jspecify.annotations.Nullable;
  * @param expected computes the quorums without which the listing is partial, which is needed only
  *     after a failure
  * @param requiresExpected whether the listing fails instead of being partial
- * @param writtenCount how many of the replicas receive new writes
  */
 record AllReplicasPlan(
         List<NodeId> replicas,
         ReplicaSet required,
         boolean requiresVerified,
         Supplier<List<ReplicaSet>> expected,
-        boolean requiresExpected,
-        int writtenCount)
+        boolean requiresExpected)
         implements ListingPlan {
 
     static AllReplicasPlan of(
@@ -53,8 +51,7 @@ record AllReplicasPlan(
                 ReplicaSet.of(list, required),
                 request.r() != null || request.needsOverlap(),
                 () -> expectedSets(request, rules, required.kind(), list, n),
-                mustBeComplete,
-                largestN);
+                mustBeComplete);
     }
 
     private static List<ReplicaSet> expectedSets(
@@ -68,9 +65,8 @@ record AllReplicasPlan(
         // A strict read also needs a majority of each earlier n, but only to be monotonic.
         Quorum.Kind kind = bucket.kind() == Quorum.Kind.SLOPPY ? Quorum.Kind.SLOPPY : requiredKind;
         QuorumSpec read = new QuorumSpec(n, r.cappedAt(n), kind);
-        boolean isForDelete = request.purpose() == ListRequest.Purpose.DELETE;
         QuorumSpec joint =
-                isForDelete
+                request.purpose() == ListRequest.Purpose.DELETE
                         ? rules.forReplacingRead(read, request.r() != null)
                         : rules.forOverlappingRead(read, request.r() != null);
         return joint.extras().stream().map(extra -> ReplicaSet.of(list, extra)).distinct().toList();
@@ -82,8 +78,8 @@ record AllReplicasPlan(
     }
 
     @Override
-    public boolean disputesByOmission(NodeId node) {
-        return replicas.indexOf(node) < writtenCount;
+    public boolean disputesByOmission() {
+        return true;
     }
 
     @Override

@@ -4,7 +4,6 @@ import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.quorum.Round;
 import coterie.replication.scan.DeletedKeyCheck.DisputedKey;
 import coterie.replication.shard.CallFailure;
@@ -220,10 +219,7 @@ public final class ListOperation extends ScanOperation<ListOutcome> {
         if (!group.isAwaitingPages() && !group.isHealthy()) {
             Map<NodeId, Boolean> responses = group.responses();
             coverage = coverage.and(group.plan.coverageOf(responses));
-            // Before version 0.7, a replica also reports a loss for buckets that have more copies.
-            boolean isLost =
-                    group.hasLostData() && shard().rings().metadata().supports(ClusterVersion.V0_7);
-            if (isLost || !group.plan.canSucceedWith(responses)) {
+            if (group.hasLostData() || !group.plan.canSucceedWith(responses)) {
                 finish(group.quorumNotMet());
             }
         }

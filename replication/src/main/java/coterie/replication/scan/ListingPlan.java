@@ -31,8 +31,8 @@ interface ListingPlan {
         return Coverage.COMPLETE;
     }
 
-    /** Whether a key that this replica omits needs a {@link DeletedKeyCheck}. */
-    default boolean disputesByOmission(NodeId replica) {
+    /** Whether a key that a replica omits needs a {@link DeletedKeyCheck}. */
+    default boolean disputesByOmission() {
         return false;
     }
 

@@ -13,7 +13,6 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListOutcome.Listed;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
-import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongKeys;
@@ -21,7 +20,6 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -113,11 +111,6 @@ public sealed interface PrefixDelete {
 
             private Coverage coverage;
 
-            /** See {@link AllReplicasPlan#of}. The replicas of an earlier n are still read. */
-            private boolean ignoresEarlierN;
-
-            private @Nullable ReplicaCount lastResortR = page.r();
-
             KeyDelete(Key key, Coverage soFar, LongSupplier nanos, Consumer<Outcome> listener) {
                 this.key = key;
                 this.coverage = soFar;
@@ -136,21 +129,12 @@ public sealed interface PrefixDelete {
                 List<NodeId> available = new ArrayList<>(list.primaries());
                 available.removeAll(coverage.missingReplicas());
                 ReplicaCount r = page.r();
-                ignoresEarlierN =
-                        bucket.quorumChange().isInProgress()
-                                && page.kind() != Quorum.Kind.SESSION
-                                && !cluster.metadata().supports(ClusterVersion.V0_7);
                 int minR =
                         Math.max(
                                 requireNonNullElse(r, bucket.r())
                                         .cappedAt(list.n())
                                         .resolve(list.n()),
                                 r == null ? bucket.w().overlap(list.n()) : 1);
-                if (ignoresEarlierN && r == null) {
-                    // With an R of its own, the read's only further quorums are the earlier ones.
-                    int majority = bucket.kind() == Quorum.Kind.SLOPPY ? list.n() / 2 + 1 : 1;
-                    lastResortR = new ReplicaCount.Exactly(Math.max(minR, majority));
-                }
                 if (available.size() <= minR || (r != null && r.isOne())) {
                     readMinimum();
                     return;
@@ -162,7 +146,7 @@ public sealed interface PrefixDelete {
             }
 
             private void onAvailableRead(ReadOutcome outcome) {
-                if (outcome instanceof ReadOutcome.Read read && !isPartial(read)) {
+                if (outcome instanceof ReadOutcome.Read read && !read.isPartial()) {
                     write(read, coverage);
                     return;
                 }
@@ -184,14 +168,14 @@ public sealed interface PrefixDelete {
 
             private void readMinimum() {
                 read(
-                        lastResortR,
+                        page.r(),
                         remainingNanos.getAsLong(),
                         outcome -> {
                             switch (outcome) {
                                 case ReadOutcome.Read read ->
                                         write(
                                                 read,
-                                                isPartial(read)
+                                                read.isPartial()
                                                         ? coverage.and(read.coverage())
                                                         : coverage);
                                 case Failure.QuorumNotMet failure when failure.mayHaveLostData() ->
@@ -199,10 +183,6 @@ public sealed interface PrefixDelete {
                                 case Failure failure -> listener.accept(new Failed(failure, false));
                             }
                         });
-            }
-
-            private boolean isPartial(ReadOutcome.Read read) {
-                return read.isPartial() && !(ignoresEarlierN && read.lacksOnlyOverlap());
             }
 
             private void read(@Nullable ReplicaCount r, long nanos, Consumer<ReadOutcome> next) {

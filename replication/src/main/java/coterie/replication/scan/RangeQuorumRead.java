@@ -5,7 +5,6 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.RangeRequest;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.quorum.QuorumProgress;
 import coterie.replication.quorum.Round;
 import coterie.replication.shard.Event;
@@ -109,10 +108,10 @@ final class RangeQuorumRead extends ScanOperation<Failure>
         this.onCompared = onCompared;
         this.round = Round.of(source.preferenceLists(keys.partition()), source.quorum());
         this.search = search;
-        boolean canUseRuns =
-                shard.rings().metadata().supports(ClusterVersion.V0_4)
-                        && source.isAgreementSufficient(keys.partition());
-        this.maxRunKeys = canUseRuns ? search.maxRunKeys() : DeletedRun.DISABLED;
+        this.maxRunKeys =
+                source.isAgreementSufficient(keys.partition())
+                        ? search.maxRunKeys()
+                        : DeletedRun.DISABLED;
         List<NodeId> ranked = new ArrayList<>(shard.peers().rank(round.primaries()));
         if (search.laggingReplica() != null) {
             ranked.sort(

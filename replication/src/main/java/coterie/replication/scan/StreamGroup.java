@@ -91,7 +91,7 @@ final class StreamGroup {
             NodeId node = stream.replica();
             if (node != null && stream.startsWith(key)) {
                 nodes.add(node);
-            } else if (node != null && plan.disputesByOmission(node)) {
+            } else if (node != null && plan.disputesByOmission()) {
                 nodes.add(omittingCount++, node);
             }
         }

@@ -1,6 +1,5 @@
 package coterie.replication.strong;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.lock.LockName;
 import coterie.replication.strong.lock.LockVersionTimes;
@@ -142,10 +141,8 @@ final class StrongReplica {
         if (rejectIfBelowPromise(request, listener)) {
             return;
         }
-        // After a downgrade, version 0.2.0 would not know that it has lost the in-memory promises.
         boolean isVolatile =
-                shard.rings().metadata().supports(ClusterVersion.V0_3)
-                        && !hasUncertainCommit
+                !hasUncertainCommit
                         && !isDiskFull
                         && !pendingUpdates.containsKey(request.key())
                         && checkCapacityOrStoreOldestPromise(request);

@@ -133,12 +133,10 @@ final class Sweep {
         this.listener = listener;
     }
 
-    /**
-     * @param usesTrees whether all members have Merkle trees of their registers
-     */
-    void start(SweepScope scope, boolean usesTrees) {
+    /** A node that is not a replica has no trees to compare, and only removes its registers. */
+    void start(SweepScope scope) {
         Runnable finish = () -> listener.onFinished(result());
-        if (usesTrees && scope.extent() != Extent.ALL) {
+        if (state.role() != ReplicaRole.NONE && scope.extent() != Extent.ALL) {
             Runnable afterMissedKeys = () -> compareTrees(() -> maintain(scope, finish));
             if (scope.hasMissedKeys()) {
                 reader.readTracked(

@@ -1,6 +1,5 @@
 package coterie.replication.strong;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.PageWindow;
@@ -25,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  * a ring change, in the anti-entropy round after a change, and at the request of {@link
  * StaleReplicas}. Only the daily sweep, which detects corruption and finds unused locks, reads all
  * registers.
- *
- * <p>Releases before 0.8.0 have no digests of registers. While they may be members, all changed
- * keys are tracked, and a start or a ring change reads all registers too.
  */
 final class SweepScheduler {
 
@@ -105,12 +101,8 @@ final class SweepScheduler {
         return trees;
     }
 
-    private boolean usesTrees() {
-        return shard.rings().metadata().supports(ClusterVersion.V0_8);
-    }
-
     private void onTreesRebuilt(PartitionId partition) {
-        if (usesTrees() && dirtyScopes.containsKey(partition)) {
+        if (dirtyScopes.containsKey(partition)) {
             sweepForStaleReplica(partition);
         }
     }
@@ -176,7 +168,7 @@ final class SweepScheduler {
     /** While a peer misses votes, knowing their keys saves comparing a whole leaf for each. */
     void onRegisterChanged(PartitionId partition, Key key, boolean isSettled) {
         SweepScope scope = scope(partition);
-        if (!usesTrees() || staleReplicas.mayMissVotes(partition)) {
+        if (staleReplicas.mayMissVotes(partition)) {
             scope.setHasMissedKeys();
             markDirty(partition, key);
         } else if (!isSettled) {
@@ -305,7 +297,7 @@ final class SweepScheduler {
             if (scope.extent() != SweepScope.Extent.TRACKED) {
                 nextSweepMillis.remove(partition);
             }
-            sweep.start(scope, usesTrees() && state.role() != ReplicaRole.NONE);
+            sweep.start(scope);
         } else {
             listener.accept(null);
         }

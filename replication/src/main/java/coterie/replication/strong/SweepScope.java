@@ -17,7 +17,9 @@ final class SweepScope {
     /** Each includes the ones before it. */
     enum Extent {
         TRACKED,
-        /** See {@link RegisterDigests#UNSETTLED}. Without Merkle trees, this means all. */
+        /**
+         * See {@link RegisterDigests#UNSETTLED}. On a node that is not a replica, this means all.
+         */
         UNSETTLED,
         ALL
     }

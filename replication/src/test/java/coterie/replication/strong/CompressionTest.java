@@ -16,7 +16,6 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.storage.RegisterRowUpdate;
@@ -26,20 +25,13 @@ import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests when a cluster compresses values, and that clients cannot tell. */
+/** Tests that a cluster compresses values, and that clients cannot tell. */
 class CompressionTest {
     private static final String TEXT = "text ".repeat(1_000);
     private static final Content VALUE = RangeCluster.content(TEXT);
 
-    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(3, ClusterVersion.V0_2);
-
-    private void upgrade(ClusterVersion version) {
-        cluster.upgrade(version);
-        cluster.advanceMillis(100);
-    }
+    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(3);
 
     private TransactionOutcome transact(Content value) {
         var part = new TransactionRequest.Part(key("t"), Condition.Always.ALWAYS, value);
@@ -60,10 +52,8 @@ class CompressionTest {
                 .toList();
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"V0_3", "V0_4"})
-    void everyKindOfWriteIsCompressedOnceAllMembersCanReadIt(ClusterVersion version) {
-        upgrade(version);
+    @Test
+    void everyKindOfWriteIsCompressed() {
         List<WriteOutcome> outcomes = new ArrayList<>();
         cluster.node("n1")
                 .ordinaryKeys()
@@ -79,17 +69,14 @@ class CompressionTest {
             values.add(cluster.readLocal(node, key("k")).siblings().values().getFirst().value());
             assertThat(values)
                     .containsExactly(VALUE, VALUE, VALUE)
-                    .allMatch(value ->
-                            (value.storedBytes() < 100) == (version == ClusterVersion.V0_4));
+                    .allMatch(value -> value.storedBytes() < 100);
         }
     }
 
     @Test
-    void retriesAreRecognisedAcrossTheUpgrade() {
+    void retriesAreRecognisedWhetherOrNotTheyAreCompressed() {
         StrongOutcome written = sendAndWait(cluster, "n1", "k", unconditionalWrite(TEXT, "id"));
         TransactionOutcome committed = transact(VALUE);
-
-        upgrade(ClusterVersion.V0_4);
 
         assertThat(sendAndWait(cluster, "n2", "k", unconditionalWrite(TEXT, "id")))
                 .isInstanceOf(StrongOutcome.Changed.class)
@@ -101,7 +88,7 @@ class CompressionTest {
 
     @Test
     void corruptBlockUnderAValidRowChecksumIsRepaired() {
-        upgrade(ClusterVersion.V0_4);
+
         putOrDelete(cluster, "n1", "k", TEXT);
         String node = primaries(cluster, "k").getFirst();
         StoredRegister stored = StoredRegister.decode(registerRows(cluster, node).getFirst().row());

@@ -10,12 +10,14 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
-import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
-import coterie.replication.transport.message.PeerRequest.ReadRange;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
+import coterie.replication.transport.message.RegisterReply.Listed;
+import coterie.replication.transport.message.RegisterRequest;
+import coterie.replication.transport.message.RegisterRequest.ListRegisters;
 import coterie.ring.Key;
-import coterie.storage.DeletedRun;
 import coterie.storage.KeyRange;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -25,6 +27,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -33,6 +36,33 @@ import org.junit.jupiter.params.provider.ValueSource;
  * deleted.keys} sets their number.
  */
 class DeletedKeysTest {
+
+    @Test
+    void expandedRunHasEachBallotAndFitsIntoOneReply() {
+        RangeCluster cluster = new RangeCluster(true, RangeFault.NONE);
+        cluster.storeAll(0, RegisterRequest.MAX_REGISTERS + 1, 1, null, cluster.primaryA);
+        ListRegisters request =
+                new ListRegisters(
+                        1,
+                        cluster.nodes.membership().epoch(),
+                        RangeCluster.BUCKET,
+                        new byte[0],
+                        ListRequest.MAX_LIMIT,
+                        new ListPartitions.Start(cluster.partition, null));
+
+        cluster.nodes
+                .node(cluster.primaryA)
+                .peerListener()
+                .onMessage(ScriptedCluster.id(cluster.nonPrimary), request);
+        cluster.nodes.advanceMillis(10);
+
+        Listed reply = cluster.nodes.sentBy(cluster.primaryA, Listed.class).getFirst();
+        assertThat(reply.hasMore()).isTrue();
+        assertThat(reply.entries())
+                .hasSize(RegisterRequest.MAX_REGISTERS)
+                .allMatch(entry -> !entry.isPresent() && entry.ballot().equals(cluster.ballot(1)));
+    }
+
     private static final int MANY = Integer.getInteger("deleted.keys", 5_000);
 
     private static String name(int number) {
@@ -191,17 +221,5 @@ class DeletedKeysTest {
                                         .values().stream().limit(limit).toList());
             }
         }
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void rangeReadsRequestNoRunsBeforeTheUpgradeIsFinal(boolean isStrong) {
-        RangeCluster cluster = new RangeCluster(isStrong, RangeFault.NONE, ClusterVersion.V0_3);
-        cluster.storeAll(0, 50, 1, null, cluster.primaryA, cluster.primaryB, cluster.primaryC);
-
-        assertThat(cluster.readValues(cluster.primaryA, 1)).isEmpty();
-        assertThat(cluster.nodes.sentBy(cluster.primaryA, ReadRange.class))
-                .map(read -> read.fetch().maxRunKeys())
-                .containsOnly(DeletedRun.DISABLED);
     }
 }

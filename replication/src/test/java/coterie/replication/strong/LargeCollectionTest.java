@@ -3,8 +3,6 @@ package coterie.replication.strong;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.RangeRequest;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Member;
 import coterie.storage.ShardTable;
 import java.util.List;
@@ -39,43 +37,20 @@ class LargeCollectionTest {
 
     @Test
     @Tag("ci")
-    void sweepsWithoutDigestsCompareOnlyTheChangedKeysOfABusyCollection() {
-        int keyCount = Integer.getInteger("collection.keys", 20_000);
-        int changedKeys = 17_000; // more than one partition's share of the tracked keys
-        RangeCluster cluster = new RangeCluster(true, RangeFault.NONE, ClusterVersion.V0_7);
-        long[] comparedKeys = {0};
-        cluster.shouldDrop =
-                (to, message) -> {
-                    if (message instanceof RegisterRequest.Compare compare
-                            && to.equals(cluster.primaryC)) {
-                        comparedKeys[0] += compare.ballots().size();
-                    }
-                    return false;
-                };
-        Runnable round =
-                () -> {
-                    for (String node : List.of(cluster.primaryA, cluster.primaryB)) {
-                        cluster.nodes.node(node).repair().startRound(_ -> {});
-                    }
-                    cluster.nodes.advanceMillis(60_000);
-                };
-        cluster.storeAll(0, keyCount, 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
-        long comparedEarly = comparedKeys[0];
-        round.run();
-        comparedKeys[0] = 0;
-        cluster.storeAll(
-                0, changedKeys, 2, "w", cluster.primaryA, cluster.primaryB, cluster.primaryC);
-        cluster.store("missed", 1, "v", cluster.primaryA, cluster.primaryB);
-        round.run();
+    void aBusyCollectionIsSweptBeforeTheNextRound() {
+        RangeCluster cluster = new RangeCluster(true, RangeFault.NONE);
+        int deletedKeys = 17_000; // more than a quarter of the keys that a shard tracks
 
-        assertThat(comparedKeys[0]).as("keys from two peers").isEqualTo(2L * (changedKeys + 1));
-        assertThat(comparedEarly).as("keys compared before the first round").isPositive();
+        cluster.storeAll(
+                0, deletedKeys, 1, null, cluster.primaryA, cluster.primaryB, cluster.primaryC);
+        cluster.nodes.advanceMillis(60_000);
+
         assertThat(
                         cluster.nodes
                                 .disk(cluster.primaryC)
                                 .recoverableRows(ShardTable.REGISTER_LISTING)
                                 .size())
-                .isEqualTo(keyCount + 1);
+                .isLessThan(deletedKeys);
     }
 
     private static void assertCollectionIsRepairedMovedAndPurged(boolean isStrong, int keyCount) {

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.RecentWrites;
@@ -18,12 +17,15 @@ import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.RangePage;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
+import coterie.replication.transport.message.RangeFetch;
 import coterie.replication.transport.message.RegisterRequest;
+import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
+import coterie.storage.DeletedRun;
 import coterie.storage.Merge;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Slot;
@@ -50,8 +52,7 @@ final class RangeCluster {
 
     static final String BUCKET = "~items@";
 
-    /** The constructor raises the version. */
-    final ScriptedCluster nodes = StrongScriptedCluster.bootstrap(4, ClusterVersion.V0_3);
+    final ScriptedCluster nodes = StrongScriptedCluster.bootstrap(4);
 
     final PartitionId partition = nodes.membership().ring().partitioner().of(key(""));
     final String primaryA = replica(0);
@@ -60,19 +61,21 @@ final class RangeCluster {
     final String nonPrimary = replica(3);
     BiPredicate<String, Message> shouldDrop = (_, _) -> false;
 
+    /**
+     * If false, each deleted key takes a row of a page, as it does once the replicas' runs differ.
+     */
+    boolean hasRuns = true;
+
     private final boolean isStrong;
     private final RangeFault fault;
     private final Map<Long, NodeId> originalRecipients = new HashMap<>();
     private @Nullable RangePage firstPage;
 
     RangeCluster(boolean isStrong, RangeFault fault) {
-        this(isStrong, fault, ClusterVersion.LATEST);
-    }
 
-    RangeCluster(boolean isStrong, RangeFault fault, ClusterVersion version) {
         this.isStrong = isStrong;
         this.fault = fault;
-        nodes.upgrade(version);
+
         // Lets the start-up sweeps finish,
         // because they would repair the differences that a test sets up.
         nodes.advanceMillis(15_000);
@@ -95,6 +98,22 @@ final class RangeCluster {
 
     private boolean filterMessage(NodeId to, Message message) {
         if (shouldDrop.test(to.value(), message)) {
+            return false;
+        }
+        if (!hasRuns && message instanceof ReadRange(long id, Epoch epoch, RangeFetch fetch)) {
+            RangeFetch singleKeys =
+                    new RangeFetch(
+                            fetch.keys(),
+                            fetch.isStrong(),
+                            fetch.withValues(),
+                            fetch.maxRows(),
+                            fetch.maxBytes(),
+                            fetch.n(),
+                            fetch.r(),
+                            DeletedRun.DISABLED);
+            nodes.node(to.value())
+                    .peerListener()
+                    .onMessage(nodes.senderOf(message), new ReadRange(id, epoch, singleKeys));
             return false;
         }
         if (fault == RangeFault.QUERIES_FORMER_REPLICA && message instanceof ReadRange) {

@@ -8,7 +8,6 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Condition;
 import coterie.replication.transport.message.PeerReply;
@@ -38,19 +37,9 @@ class RangeReadTest {
             RangeFault fault,
             Function<RangeCluster, List<String>> scenario,
             String... expected) {
-        assertCorrectOnlyWithoutFault(ClusterVersion.LATEST, isStrong, fault, scenario, expected);
-    }
-
-    /** In version 0.3, each deleted key takes a row of a page. */
-    private static void assertCorrectOnlyWithoutFault(
-            ClusterVersion version,
-            boolean isStrong,
-            RangeFault fault,
-            Function<RangeCluster, List<String>> scenario,
-            String... expected) {
-        assertThat(scenario.apply(new RangeCluster(isStrong, RangeFault.NONE, version)))
+        assertThat(scenario.apply(new RangeCluster(isStrong, RangeFault.NONE)))
                 .containsExactly(expected);
-        assertThat(scenario.apply(new RangeCluster(isStrong, fault, version)))
+        assertThat(scenario.apply(new RangeCluster(isStrong, fault)))
                 .as("with %s", fault)
                 .isNotEqualTo(List.of(expected));
     }
@@ -74,10 +63,10 @@ class RangeReadTest {
     @ValueSource(booleans = {false, true})
     void keysBeyondTheShortestPageAreFetchedAgain(boolean isStrong) {
         assertCorrectOnlyWithoutFault(
-                ClusterVersion.V0_3,
                 isStrong,
                 RangeFault.READS_PAST_SHORTEST_PAGE,
                 cluster -> {
+                    cluster.hasRuns = false;
                     cluster.store("1", 1, null, cluster.primaryA, cluster.primaryC);
                     cluster.store("2", 1, "two", cluster.primaryA, cluster.primaryC);
                     cluster.store("3", 1, "three", cluster.primaryA, cluster.primaryC);
@@ -240,7 +229,8 @@ class RangeReadTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aReadContinuesAfterItsLastKeyInANewEpoch(boolean isStrong) {
-        RangeCluster cluster = new RangeCluster(isStrong, RangeFault.NONE, ClusterVersion.V0_3);
+        RangeCluster cluster = new RangeCluster(isStrong, RangeFault.NONE);
+        cluster.hasRuns = false;
         cluster.store("1", 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
         cluster.store("2", 1, null, cluster.primaryA, cluster.primaryB, cluster.primaryC);
         cluster.store("3", 1, "v", cluster.primaryA, cluster.primaryB, cluster.primaryC);
@@ -266,10 +256,10 @@ class RangeReadTest {
     @Tag("ci")
     void readContinuesPastManyConsecutiveTombstones() {
         assertCorrectOnlyWithoutFault(
-                ClusterVersion.V0_3,
                 false,
                 RangeFault.STOPS_AT_EMPTY_PAGE,
                 cluster -> {
+                    cluster.hasRuns = false;
                     cluster.storeAll(
                             0,
                             RangeRequest.MAX_DELETED_KEYS_PER_PAGE,

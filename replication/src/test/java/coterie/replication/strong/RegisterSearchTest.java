@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Lag;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.strong.register.AcceptorRequest;
 import coterie.replication.strong.register.Ballot;
@@ -167,16 +166,6 @@ class RegisterSearchTest {
     }
 
     @Test
-    void restartComparesAllKeysWhileAnOlderReleaseMayBeAMember() {
-        cluster = StrongScriptedCluster.bootstrap(NODES.size(), ClusterVersion.V0_7);
-        load(0, 500);
-        restartAll();
-
-        assertThat(comparedKeys()).isGreaterThanOrEqualTo(6 * 500);
-        assertThat(cluster.sentBy("n1", RegisterRequest.TreeNode.class)).isEmpty();
-    }
-
-    @Test
     void missedVotesAreFoundByComparingOnlyTheirLeaves() {
         load(0, 5_000);
         vote(7, 2, RangeCluster.state(2, "new"), List.of("n1", "n2"));
@@ -258,8 +247,7 @@ class RegisterSearchTest {
     }
 
     @Test
-    void directoriesWithoutDigestsBuildThemBeforeTheUpgradeEnds() {
-        cluster = StrongScriptedCluster.bootstrap(NODES.size(), ClusterVersion.V0_7);
+    void directoriesWithoutDigestsBuildThem() {
         load(0, 2_000);
         for (String node : NODES) {
             cluster.stop(node);
@@ -270,8 +258,6 @@ class RegisterSearchTest {
         cluster.advanceMillis(SWEEP_WAIT_MILLIS);
         assertThat(cluster.count(Event.TREE_REBUILT)).isEqualTo(3 * 4);
 
-        cluster.upgrade(ClusterVersion.V0_8);
-        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
         vote(7, 2, RangeCluster.state(2, "new"), List.of("n1", "n2"));
         restartAll();
 

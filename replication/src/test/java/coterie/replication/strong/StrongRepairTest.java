@@ -16,7 +16,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongStatus;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.strong.register.Register;
@@ -25,10 +24,7 @@ import coterie.replication.transport.message.RegisterRequest;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
-import coterie.ring.PartitionId;
 import coterie.ring.RingChange;
-import coterie.storage.ShardTable;
-import coterie.storage.table.RegisterRowReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -80,32 +76,6 @@ class StrongRepairTest {
         cluster.advanceMillis(SWEEP_WAIT_MILLIS);
 
         assertThat(storedValues("n3")).hasSize(600);
-    }
-
-    @Test
-    void aRoundWithoutDigestsComparesOnlyTheRegistersThatHaveChangedAndRepairsThem() {
-        cluster = StrongScriptedCluster.bootstrap(NODES.size(), ClusterVersion.V0_7);
-        IntStream.range(0, 300).forEach(i -> putOrDelete(cluster, "n1", "k" + i, "old"));
-        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
-        sweep(cluster, NODES);
-        int earlierRequests = cluster.sentBy("n1", RegisterRequest.Compare.class).size();
-
-        cluster.setMessageFilter((to, message) ->
-                !(to.equals(ScriptedCluster.id("n3")) && message instanceof RegisterRequest<?>));
-        putOrDelete(cluster, "n1", "k7", "new");
-        sweep(cluster, List.of("n1"));
-        assertThat(storedValues("n3")).doesNotContain("new");
-        cluster.setMessageFilter((_, _) -> true);
-        cluster.advanceMillis(SWEEP_WAIT_MILLIS);
-        sweep(cluster, List.of("n1"));
-
-        assertThat(storedValues("n3")).containsOnlyOnce("new");
-        assertThat(
-                        cluster.sentBy("n1", RegisterRequest.Compare.class).stream()
-                                .skip(earlierRequests)
-                                .filter(compare -> !compare.ballots().isEmpty()))
-                .isNotEmpty()
-                .allSatisfy(compare -> assertThat(compare.ballots()).containsOnlyKeys(key("k7")));
     }
 
     @Test
@@ -370,28 +340,6 @@ class StrongRepairTest {
                 assertThat(cluster.node(node).strongKeys().strongStatus())
                         .isEqualTo(StrongStatus.NONE));
         putOrDelete(cluster, "n1", "k0", null);
-    }
-
-    @Test
-    void corruptPartitionRowIsTreatedAsALostDiskBeforeVersion06() {
-        ScriptedCluster cluster =
-                StrongScriptedCluster.bootstrap(NODES.size(), ClusterVersion.V0_5);
-        putOrDelete(cluster, "n1", "k", "v");
-        cluster.shard("n2").requestFlush();
-        cluster.advanceMillis(20);
-        PartitionId partition = cluster.membership().ring().partitioner().of(key("k"));
-        assertThat(
-                        cluster.disk("n2")
-                                .corrupt(
-                                        ShardTable.REGISTERS,
-                                        RegisterRowReader.partitionRowKey(partition)))
-                .isTrue();
-
-        sweep(cluster, List.of("n2"));
-
-        assertThat(cluster.membership().epoch()).isEqualTo(new Epoch(2));
-        cluster.crash("n1");
-        assertThat(read(cluster, "n2", "k")).isEqualTo("v");
     }
 
     @Test

@@ -4,7 +4,6 @@ import static coterie.replication.strong.StrongScriptedCluster.key;
 import static coterie.replication.strong.StrongScriptedCluster.putOrDelete;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.strong.register.AcceptorReply;
 import coterie.replication.strong.register.AcceptorReply.CurrentState;
@@ -33,11 +32,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class VolatilePromiseTest {
 
-    private ScriptedCluster cluster = start(ClusterVersion.LATEST);
+    private final ScriptedCluster cluster = start();
     private long lastMessageId = 1L << 40;
 
-    private static ScriptedCluster start(ClusterVersion version) {
-        ScriptedCluster cluster = new ScriptedCluster(3, 1, version);
+    private static ScriptedCluster start() {
+        ScriptedCluster cluster = new ScriptedCluster(3, 1);
         List.of("n1", "n2", "n3")
                 .forEach(node -> StrongScriptedCluster.registerDisk(cluster, node));
         cluster.advanceMillis(15_000);
@@ -99,11 +98,8 @@ class VolatilePromiseTest {
     }
 
     @Test
-    void aNewKeyTakesOneSyncOnceTheUpgradeIsFinal() {
-        cluster = start(ClusterVersion.V0_2);
-        assertThat(countSyncs(() -> putOrDelete(cluster, "n1", "a", "v"))).isEqualTo(2);
-        cluster.upgrade(ClusterVersion.V0_3);
-        assertThat(countSyncs(() -> putOrDelete(cluster, "n1", "b", "v"))).isEqualTo(1);
+    void aNewKeyTakesOneSync() {
+        assertThat(countSyncs(() -> putOrDelete(cluster, "n1", "a", "v"))).isEqualTo(1);
     }
 
     @ParameterizedTest

@@ -28,11 +28,7 @@ public sealed interface Condition {
     /** The key still has this version. */
     record Unchanged(Version version) implements Condition {
 
-        /**
-         * Matches any existing value. It is encoded as a reserved version, so that a node running
-         * release 0.2.0 can still decode it. Such a node reports the condition as failed, and
-         * writes nothing.
-         */
+        /** Matches any existing value. Messages encode it as this reserved version. */
         public static final Unchanged ANY =
                 new Unchanged(new Version(0x6b1d_93c4_57e0_a28fL, Long.MIN_VALUE));
 

@@ -1,11 +1,9 @@
 package coterie.replication.strong.register;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.strong.register.EventWeights.ScheduleEvent;
 import coterie.replication.strong.register.Linearizability.ModelOperation;
 import coterie.replication.strong.register.RegisterFault.Profile;
 import coterie.replication.strong.register.SimulatedMessage.Kind;
-import coterie.replication.testkit.VersionPlan;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -63,10 +61,7 @@ final class RegisterSchedule {
         int[] roundIncrements = IntStream.range(0, nodes).map(_ -> oneOf(1, 1, 6)).toArray();
         cluster =
                 new RegisterCluster(indexesBelow(initialReplicas), rounds, roundIncrements, fault);
-        cluster.hasVolatilePromises =
-                fault == null
-                        ? VersionPlan.of(seed).initial().isAtLeast(ClusterVersion.V0_3)
-                        : fault.needsVolatilePromises();
+        cluster.hasVolatilePromises = fault == null || fault.needsVolatilePromises();
         cluster.clients.configureFencingTokens(seed);
         proposers = shuffled(indexesBelow(nodes)).subList(0, Math.min(nodes, oneOf(2, 2, 3, 4)));
         delayRate = random.nextInt(3) == 0 ? .05 : chance(.5) ? .15 : .3;
