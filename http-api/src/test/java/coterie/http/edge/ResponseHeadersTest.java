@@ -79,7 +79,6 @@ class ResponseHeadersTest {
                             api.store.receipt(1),
                             null,
                             new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE),
-                            false,
                             false);
 
             var response =

@@ -172,7 +172,6 @@ class BatchRouteTest {
                         api.store.receipt(1),
                         null,
                         new Failure.QuorumNotMet(1, 1, List.of(), Failure.Outcome.NOTHING_DONE),
-                        true,
                         lacksOnlyMajority);
 
         var response = api.request(method, "/v1/kv/b/k", "Coterie-Overlap: true");
@@ -193,7 +192,6 @@ class BatchRouteTest {
                         receipt,
                         null,
                         new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE),
-                        false,
                         false);
 
         JsonNode results =

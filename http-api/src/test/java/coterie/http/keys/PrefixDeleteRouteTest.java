@@ -109,7 +109,6 @@ class PrefixDeleteRouteTest {
                                                 api.store.receipt(2).replicas().get(1),
                                                 Failure.ReplicaState.UNREACHABLE)),
                                 Failure.Outcome.NOTHING_DONE),
-                        false,
                         false);
         api.store.nextRead = partial;
         api.store.holdsResponses = true;

@@ -16,22 +16,20 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
      *     if any; otherwise null
      * @param shortfall what the read has reached, if it has missed an expected quorum; otherwise
      *     null
-     * @param lacksOnlyOverlap whether it has met its own R with primaries despite a shortfall
-     * @param lacksOnlyMajority whether it has also overlapped the bucket's w. It can then have
-     *     missed only hinted writes, like any complete read, so the shortfall matters only to a
-     *     write that relies on it
+     * @param lacksOnlyMajority whether, despite a shortfall, it has met its own R with primaries
+     *     and overlapped the bucket's w. It can then have missed only hinted writes, like any
+     *     complete read, so the shortfall matters only to a write that relies on it
      */
     record Read(
             Siblings siblings,
             QuorumReceipt receipt,
             @Nullable Long latestWriteMillis,
             Failure.@Nullable QuorumNotMet shortfall,
-            boolean lacksOnlyOverlap,
             boolean lacksOnlyMajority)
             implements ReadOutcome {
 
         public Read(Siblings siblings, QuorumReceipt receipt, @Nullable Long latestWriteMillis) {
-            this(siblings, receipt, latestWriteMillis, null, false, false);
+            this(siblings, receipt, latestWriteMillis, null, false);
         }
 
         /** Creates a result without a write time, for a bucket that keeps siblings. */
@@ -47,7 +45,6 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
                     receipt,
                     lastWriteWins ? maxSiblingWriteMillis() : latestWriteMillis,
                     shortfall,
-                    lacksOnlyOverlap,
                     lacksOnlyMajority);
         }
 
@@ -57,12 +54,7 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
          */
         public Read withLatestWriteMillis() {
             return new Read(
-                    siblings,
-                    receipt,
-                    maxSiblingWriteMillis(),
-                    shortfall,
-                    lacksOnlyOverlap,
-                    lacksOnlyMajority);
+                    siblings, receipt, maxSiblingWriteMillis(), shortfall, lacksOnlyMajority);
         }
 
         /** Whether the read may have missed writes that it was meant to find. */

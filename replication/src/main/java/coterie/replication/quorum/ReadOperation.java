@@ -289,7 +289,6 @@ public final class ReadOperation extends Operation<ReadOutcome>
                         round.receipt(shard().self(), shard().epoch()),
                         null,
                         isComplete ? null : round.quorumNotMet(Failure.Outcome.NOTHING_DONE),
-                        lacksOnlyOverlap,
                         lacksOnlyOverlap && hasOverlappedW());
         boolean mustBeMonotonic = round.quorum().isStrictMajority() || dependsOnJoiningNode();
         if (!mustBeMonotonic || !purpose.needsQuorum() || isStoredOnQuorum(result.siblings())) {
