@@ -5,7 +5,7 @@ import coterie.replication.strong.RegisterRowDecoder;
 import coterie.replication.strong.StrongShard;
 import coterie.replication.transport.message.FeedPeerRequest;
 import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -67,16 +67,13 @@ public final class FeedReplica {
                                             shard.reply(
                                                     from,
                                                     stamps == null
-                                                            ? overloaded(stampRequest)
+                                                            ? shard.rejection(
+                                                                    stampRequest, Reason.OVERLOADED)
                                                             : new PeerReply.StampsReply(
                                                                     stampRequest.id(),
                                                                     shard.epoch(),
                                                                     stamps)));
         }
-    }
-
-    private PeerReply overloaded(PeerRequest<?> request) {
-        return new PeerReply.Refused(request.id(), shard.epoch(), PeerReply.Reason.OVERLOADED);
     }
 
     private void servePage(NodeId from, FeedPeerRequest.Changes request) {
@@ -90,10 +87,7 @@ public final class FeedReplica {
                         shard.reply(
                                 from,
                                 page == null
-                                        ? new PeerReply.Refused(
-                                                request.id(),
-                                                shard.epoch(),
-                                                PeerReply.Reason.NOT_READY)
+                                        ? shard.rejection(request, Reason.NOT_READY)
                                         : new PeerReply.ChangePage(
                                                 request.id(),
                                                 shard.epoch(),
@@ -150,7 +144,7 @@ public final class FeedReplica {
                         request.waitMillis(),
                         _ -> shard.reply(from, new PeerReply.Ack(request.id(), shard.epoch())));
         if (waiter == null) {
-            shard.reply(from, overloaded(request));
+            shard.reply(from, shard.rejection(request, Reason.OVERLOADED));
             return;
         }
         scan(
@@ -187,7 +181,7 @@ public final class FeedReplica {
                         request.waitMillis(),
                         reply);
         if (waiter == null) {
-            shard.reply(from, overloaded(request));
+            shard.reply(from, shard.rejection(request, Reason.OVERLOADED));
         } else {
             readStamp(key, request.isStrong(), waiter::notifyOfVersion);
         }

@@ -71,7 +71,7 @@ public final class KeyListings {
             List<Claim.Evidence> before,
             Listing.Merged.@Nullable Pages<byte[]> result) {
         if (result == null) {
-            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.OVERLOADED);
+            return shard.rejection(request, Reason.OVERLOADED);
         }
         List<PartitionPage> pages = new ArrayList<>(starts.size());
         Iterator<Page<byte[], byte[]>> scanned = result.pages().iterator();

@@ -262,7 +262,7 @@ final class RangeQuorumRead extends ScanOperation<Failure>
     private ComparedPage compare() {
         Comparator<byte[]> order = KeyRange.order(keys.reverse());
         List<Candidate> candidates = new ArrayList<>();
-        QuorumReceipt receipt = round.receipt(shard().self(), shard().epoch());
+
         while (true) {
             RangeRow nextRow = null;
             boolean isTruncated = false;
@@ -279,25 +279,13 @@ final class RangeQuorumRead extends ScanOperation<Failure>
                 }
             }
             if (nextRow == null || isTruncated) {
-                return new ComparedPage(
-                        candidates,
-                        isTruncated,
-                        receipt,
-                        search.afterAgreement(),
-                        coverage(),
-                        round.lacksVerifiedExpectedQuorum());
+                return comparedPage(candidates, isTruncated, search.afterAgreement());
             }
             if (isAtRun) {
                 List<RunSearch.Head> heads = pages.stream().map(PageCursor::head).toList();
                 DeletedRun run = nextRow.deletedRun();
                 if (!heads.stream().allMatch(head -> Objects.equals(head.run(), run))) {
-                    return new ComparedPage(
-                            candidates,
-                            true,
-                            receipt,
-                            search.afterDifference(heads),
-                            coverage(),
-                            round.lacksVerifiedExpectedQuorum());
+                    return comparedPage(candidates, true, search.afterDifference(heads));
                 }
                 pages.forEach(page -> page.rows().remove());
             }
@@ -306,6 +294,17 @@ final class RangeQuorumRead extends ScanOperation<Failure>
                     new Candidate(
                             Key.of(keys.bucket(), nextRow.key()), isUnanimous ? nextRow : null));
         }
+    }
+
+    private ComparedPage comparedPage(List<Candidate> candidates, boolean hasMore, RunSearch next) {
+        QuorumReceipt receipt = round.receipt(shard().self(), shard().epoch());
+        return new ComparedPage(
+                candidates,
+                hasMore,
+                receipt,
+                next,
+                coverage(),
+                round.lacksVerifiedExpectedQuorum());
     }
 
     /** Removes the row's key from all pages, and returns whether each had the row's stamp. */

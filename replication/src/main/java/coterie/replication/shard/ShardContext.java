@@ -10,6 +10,7 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -204,6 +205,11 @@ public final class ShardContext {
 
     public void reply(NodeId to, PeerReply reply) {
         quarantine.send(to, positionReporter.beforeReplyTo(to, reply));
+    }
+
+    /** The reply that rejects a request, with this shard's epoch. */
+    public PeerReply rejection(PeerRequest<?> request, PeerReply.Reason reason) {
+        return new PeerReply.Refused(request.id(), epoch(), reason);
     }
 
     /** See {@link Quarantine#release}. */

@@ -47,18 +47,14 @@ record RegisterPageServer(
         shard.engine().scan(scan, page -> listener.accept(buildFetchReply(request, state, page)));
     }
 
-    /** Runs a query of the digests. They prove nothing unless this replica is complete. */
-    void serveDigests(
-            RegisterRequest<?> request,
-            PartitionId partition,
-            Consumer<Consumer<PeerReply>> query,
-            Consumer<PeerReply> listener) {
+    /** Rejects a query of the digests and returns false, unless this replica is complete. */
+    boolean checkComplete(
+            RegisterRequest<?> request, PartitionId partition, Consumer<PeerReply> onRejected) {
         PeerReply rejection = rejectionIfNotReady(request, partition, false);
         if (rejection != null) {
-            listener.accept(rejection);
-        } else {
-            query.accept(listener);
+            onRejected.accept(rejection);
         }
+        return rejection == null;
     }
 
     private @Nullable PeerReply rejectionIfNotReady(
@@ -69,13 +65,11 @@ record RegisterPageServer(
         }
         PartitionState state = partitions.state(partition);
         if (state == null || state.role() != ReplicaRole.CURRENT) {
-            return reject(request, Reason.NOT_READY);
+            return shard.rejection(request, Reason.NOT_READY);
         }
-        return state.isComplete() || isSalvaging ? null : reject(request, Reason.STORAGE_FAILED);
-    }
-
-    private PeerReply reject(RegisterRequest<?> request, Reason reason) {
-        return new PeerReply.Refused(request.id(), shard.epoch(), reason);
+        return state.isComplete() || isSalvaging
+                ? null
+                : shard.rejection(request, Reason.STORAGE_FAILED);
     }
 
     private PeerReply buildFetchReply(
@@ -85,7 +79,7 @@ record RegisterPageServer(
         PeerReply rejection =
                 rejectionIfNotReady(request, request.partition(), request.isSalvaging());
         if (rejection != null || page == null) {
-            return rejection != null ? rejection : reject(request, Reason.OVERLOADED);
+            return rejection != null ? rejection : shard.rejection(request, Reason.OVERLOADED);
         }
         List<RegisterCopy> registers = new ArrayList<>();
         boolean isCorrupt = false;
@@ -105,7 +99,7 @@ record RegisterPageServer(
             }
         }
         return isCorrupt && !request.isSalvaging()
-                ? reject(request, Reason.STORAGE_FAILED)
+                ? shard.rejection(request, Reason.STORAGE_FAILED)
                 : new RegisterReply.Registers(
                         request.id(), request.epoch(), registers, page.resumeAfter());
     }
@@ -116,7 +110,8 @@ record RegisterPageServer(
     void compare(RegisterRequest.Compare request, Consumer<PeerReply> listener) {
         PeerReply rejection = rejectionIfNotReady(request, request.partition(), false);
         if (rejection != null || request.ballots().isEmpty()) {
-            listener.accept(rejection != null ? rejection : reject(request, Reason.MISDIRECTED));
+            listener.accept(
+                    rejection != null ? rejection : shard.rejection(request, Reason.MISDIRECTED));
             return;
         }
         PartitionState state = Objects.requireNonNull(partitions.state(request.partition()));

@@ -89,7 +89,7 @@ final class RegisterTrees {
             return;
         }
         if (!shape().isValidAtSomeDepth(request.level(), request.index())) {
-            listener.accept(reject(request, Reason.MISDIRECTED));
+            listener.accept(shard.rejection(request, Reason.MISDIRECTED));
             return;
         }
         shard.engine()
@@ -106,7 +106,7 @@ final class RegisterTrees {
                             }
                             listener.accept(
                                     view == null
-                                            ? reject(request, Reason.OVERLOADED)
+                                            ? shard.rejection(request, Reason.OVERLOADED)
                                             : new RegisterReply.Digests(
                                                     request.id(),
                                                     request.epoch(),
@@ -123,15 +123,11 @@ final class RegisterTrees {
                         result ->
                                 listener.accept(
                                         result == null
-                                                ? reject(request, Reason.OVERLOADED)
+                                                ? shard.rejection(request, Reason.OVERLOADED)
                                                 : new RegisterReply.Digests(
                                                         request.id(),
                                                         request.epoch(),
                                                         true,
                                                         result.digests())));
-    }
-
-    private PeerReply reject(RegisterRequest<?> request, Reason reason) {
-        return new PeerReply.Refused(request.id(), shard.epoch(), reason);
     }
 }

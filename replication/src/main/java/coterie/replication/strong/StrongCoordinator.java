@@ -16,6 +16,7 @@ import coterie.replication.strong.register.RegisterResult;
 import coterie.replication.strong.register.Version;
 import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.RegisterReply;
 import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
@@ -199,14 +200,11 @@ final class StrongCoordinator {
     private void executeForwarded(
             NodeId from, RegisterRequest.Propose request, Consumer<PeerReply> onReply) {
         if (!request.epoch().equals(shard.epoch())) {
-            onReply.accept(
-                    new PeerReply.Refused(
-                            request.id(), shard.epoch(), PeerReply.Reason.OTHER_EPOCH));
+            onReply.accept(shard.rejection(request, Reason.OTHER_EPOCH));
             return;
         }
         if (!shard.rings().metadata().strong().hasReplicaCount()) {
-            onReply.accept(
-                    new PeerReply.Refused(request.id(), shard.epoch(), PeerReply.Reason.NOT_READY));
+            onReply.accept(shard.rejection(request, Reason.NOT_READY));
             return;
         }
         Consumer<StrongOutcome> onOutcome =

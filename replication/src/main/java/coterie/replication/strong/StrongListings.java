@@ -7,7 +7,6 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.Ballot;
 import coterie.replication.strong.register.PartitionState;
-import coterie.replication.strong.register.PartitionState.ReplicaRole;
 import coterie.replication.strong.register.Register;
 import coterie.replication.strong.register.RegisterState;
 import coterie.replication.transport.message.PeerReply;
@@ -31,6 +30,9 @@ import java.util.function.Consumer;
 
 /**
  * Serves the listings of strong keys on a replica.
+ *
+ * <p>Replies include deleted keys, singly or as runs. A replica that missed a delete still holds
+ * the value, and only the tombstone's higher ballot shows that it is gone.
  *
  * @param reader reads a key of this shard as a client would
  */
@@ -69,31 +71,8 @@ record StrongListings(
                 : new Listed(reply.id(), reply.epoch(), page.entries(), page.resumeAfter() != null);
     }
 
-    /** A result counts only if the replica was in the request's epoch throughout the scan. */
     private void serve(
             ListPartitions request, int shardCount, int maxRunKeys, Consumer<PeerReply> listener) {
-        PeerReply rejection = StrongReplica.rejectionIfNotReady(shard, request);
-        if (rejection != null) {
-            listener.accept(rejection);
-            return;
-        }
-        shard.engine()
-                .scan(
-                        scanFor(request, shardCount, maxRunKeys),
-                        result -> {
-                            if (result != null && request.epoch().equals(shard.epoch())) {
-                                reply(request, shardCount, result, listener);
-                            } else {
-                                Reason reason =
-                                        result == null ? Reason.OVERLOADED : Reason.OTHER_EPOCH;
-                                listener.accept(
-                                        new PeerReply.Refused(request.id(), shard.epoch(), reason));
-                            }
-                        });
-    }
-
-    private static Listing.Merged.OfRegisters scanFor(
-            ListPartitions request, int shardCount, int maxRunKeys) {
         int limit = Math.clamp(request.limit(), 1, ListRequest.MAX_LIMIT + 1);
         List<RegisterListing> listings = new ArrayList<>();
         for (ListPartitions.Start start : request.servedBy(shardCount)) {
@@ -109,7 +88,12 @@ record StrongListings(
                             maxRunKeys,
                             VotedTombstones.INSTANCE));
         }
-        return new Listing.Merged.OfRegisters(listings, limit);
+        StrongReplica.scanIfReady(
+                shard,
+                request,
+                new Listing.Merged.OfRegisters(listings, limit),
+                listener,
+                result -> reply(request, shardCount, result, listener));
     }
 
     private void reply(
@@ -144,8 +128,7 @@ record StrongListings(
 
         void add(RegisterRow partitionRow, Page<RangeEntry<RegisterRow>, byte[]> page) {
             PartitionState partition = acceptors.partitionState(partitionRow);
-            if (partition == null
-                    || (partition.role() == ReplicaRole.CURRENT && !partition.isComplete())) {
+            if (partition == null || !partition.canServeScans()) {
                 pages.add(PartitionPage.rejected(Reason.NOT_READY));
             } else {
                 pages.add(decode(partition, page));

@@ -23,6 +23,7 @@ import coterie.storage.RegisterRow;
 import coterie.storage.RegisterRowUpdate;
 import coterie.storage.RegisterRows;
 import coterie.storage.RegisterUpdateListener;
+import coterie.storage.TableScan;
 import coterie.storage.UpdateOutcome;
 import java.util.HashMap;
 import java.util.List;
@@ -253,11 +254,37 @@ final class StrongReplica {
      */
     static @Nullable PeerReply rejectionIfNotReady(ShardContext shard, PeerRequest<?> request) {
         if (!request.epoch().equals(shard.epoch())) {
-            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.OTHER_EPOCH);
+            return shard.rejection(request, Reason.OTHER_EPOCH);
         }
         return StrongPlacement.canParticipate(shard)
                 ? null
-                : new PeerReply.Refused(request.id(), shard.epoch(), Reason.NOT_READY);
+                : shard.rejection(request, Reason.NOT_READY);
+    }
+
+    /** Runs a scan, whose result counts only if the replica is ready both before and after it. */
+    static <P> void scanIfReady(
+            ShardContext shard,
+            PeerRequest<?> request,
+            TableScan<P> scan,
+            Consumer<PeerReply> onRejected,
+            Consumer<P> onResult) {
+        PeerReply rejection = rejectionIfNotReady(shard, request);
+        if (rejection != null) {
+            onRejected.accept(rejection);
+            return;
+        }
+        Consumer<@Nullable P> onScanned =
+                result -> {
+                    PeerReply laterRejection = rejectionIfNotReady(shard, request);
+                    if (laterRejection != null) {
+                        onRejected.accept(laterRejection);
+                    } else if (result == null) {
+                        onRejected.accept(shard.rejection(request, Reason.OVERLOADED));
+                    } else {
+                        onResult.accept(result);
+                    }
+                };
+        shard.engine().scan(scan, onScanned);
     }
 
     private Optional<AcceptorReply> read(
@@ -329,9 +356,7 @@ final class StrongReplica {
                         onUpdateFinished(request.key());
                         hasUncertainCommit |= outcome instanceof UpdateOutcome.Failed;
                         isDiskFull |= Reason.of(outcome) == Reason.FULL;
-                        listener.accept(
-                                new PeerReply.Refused(
-                                        request.id(), shard.epoch(), Reason.of(outcome)));
+                        listener.accept(shard.rejection(request, Reason.of(outcome)));
                     }
                 };
         shard.engine()

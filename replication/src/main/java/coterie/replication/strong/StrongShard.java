@@ -52,9 +52,9 @@ public final class StrongShard {
     private final Proposers proposers;
     private final StrongCoordinator coordinator;
     private final Transactions transactions;
-    private final StrongListingSource listing;
+
     private final StrongListings listings;
-    private final StrongRangeSource ranges;
+    private final StrongScanSource scans;
     private final StrongPartitions partitions;
     private final RegisterPageServer pageServer;
     private final RegisterRepair repair;
@@ -77,9 +77,9 @@ public final class StrongShard {
                                 shard::executeTransactionStep),
                         proposers::nextVersion);
         this.coordinator = new StrongCoordinator(shard, proposers, transactions.cleanup());
-        this.listing = new StrongListingSource(shard);
+
         this.listings = new StrongListings(shard, maintenance, this::execute);
-        this.ranges = new StrongRangeSource(shard, listing, maintenance, this::execute);
+        this.scans = new StrongScanSource(shard, maintenance, this::execute);
         this.partitions = new StrongPartitions(shard, partitionIds, this::onPartitionReady);
         this.pageServer = new RegisterPageServer(shard, partitions, maintenance);
         this.repair = new RegisterRepair(shard, replica, proposers, transactions.cleanup());
@@ -204,39 +204,25 @@ public final class StrongShard {
     /** Lists a bucket's keys. */
     public void list(ListRequest request, Consumer<ListOutcome> listener) {
         if (shard.requestLimiter().admitOrReject(listener)) {
-            Consumer<ListOutcome> releasingListener =
-                    shard.requestLimiter().releaseOnCompletion(listener);
+            Consumer<ListOutcome> onDone = shard.requestLimiter().releaseOnCompletion(listener);
             shard.awaitStrongReplicaCount(
                     request.timeoutNanos(),
-                    releasingListener,
-                    remainingNanos -> {
-                        ListRequest remainingRequest =
-                                new ListRequest(
-                                        request.bucket(),
-                                        request.prefix(),
-                                        request.after(),
-                                        request.limit(),
-                                        remainingNanos);
-                        new ListOperation(shard, remainingRequest, listing, releasingListener)
-                                .start();
-                    });
+                    onDone,
+                    nanos ->
+                            new ListOperation(shard, request.withTimeout(nanos), scans, onDone)
+                                    .start());
         }
     }
 
     /** Reads a range of keys in one of this shard's partitions. */
     public void readRange(RangeRequest request, Consumer<RangeOutcome> listener) {
         if (shard.requestLimiter().admitOrReject(listener)) {
-            Consumer<RangeOutcome> releasingListener =
-                    shard.requestLimiter().releaseOnCompletion(listener);
+            Consumer<RangeOutcome> onDone = shard.requestLimiter().releaseOnCompletion(listener);
             shard.awaitStrongReplicaCount(
                     request.timeoutNanos(),
-                    releasingListener,
-                    remainingNanos ->
-                            new RangeOperation(
-                                            shard,
-                                            request.withTimeout(remainingNanos),
-                                            ranges,
-                                            releasingListener)
+                    onDone,
+                    nanos ->
+                            new RangeOperation(shard, request.withTimeout(nanos), scans, onDone)
                                     .start());
         }
     }
@@ -244,7 +230,7 @@ public final class StrongShard {
     /** Serves one page of a range read. */
     public void serve(NodeId from, ReadRange request) {
         shard.budget().recordPeerRequest();
-        ranges.serve(request, reply -> shard.reply(from, reply));
+        scans.serve(request, reply -> shard.reply(from, reply));
     }
 
     /** Serves a listing of several partitions. */
@@ -271,24 +257,17 @@ public final class StrongShard {
                 sweeps.staleReplicas().onCompareRequest(from, compare);
                 pageServer.compare(compare, onReply);
             }
-            case RegisterRequest.TreeNode node ->
-                    pageServer.serveDigests(
-                            node,
-                            node.partition(),
-                            reply ->
-                                    sweeps.trees()
-                                            .serve(
-                                                    node,
-                                                    sweeps.staleReplicas()
-                                                            .isCatchingUp(node.partition(), from),
-                                                    reply),
-                            onReply);
-            case RegisterRequest.Segments segments ->
-                    pageServer.serveDigests(
-                            segments,
-                            segments.partition(),
-                            reply -> sweeps.trees().serve(segments, reply),
-                            onReply);
+            case RegisterRequest.TreeNode node -> {
+                if (pageServer.checkComplete(node, node.partition(), onReply)) {
+                    boolean isBehind = sweeps.staleReplicas().isCatchingUp(node.partition(), from);
+                    sweeps.trees().serve(node, isBehind, onReply);
+                }
+            }
+            case RegisterRequest.Segments segments -> {
+                if (pageServer.checkComplete(segments, segments.partition(), onReply)) {
+                    sweeps.trees().serve(segments, onReply);
+                }
+            }
         }
     }
 

@@ -91,4 +91,12 @@ public record PartitionState(
                 ? new PartitionState(epoch, role, sinceEpoch, isComplete, newFloor, promiseCeiling)
                 : this;
     }
+
+    /**
+     * An incoming replica may be incomplete, because a majority of the current ring's replicas
+     * lists every key.
+     */
+    public boolean canServeScans() {
+        return isComplete || role != ReplicaRole.CURRENT;
+    }
 }

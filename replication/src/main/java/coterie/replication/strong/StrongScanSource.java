@@ -1,11 +1,14 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.RangeOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.scan.ListingSource;
 import coterie.replication.scan.RangeSource;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.register.Acceptor;
@@ -30,16 +33,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements range reads of strong keys, on the coordinator and on a replica. A replica reports a
- * row's ballot as its version stamp only if it voted in that ballot. Equal stamps from a quorum
- * therefore prove that Paxos chose the state.
+ * The rules for listings and range reads of strong keys, which query a majority of each set of
+ * primaries. It also serves range reads on a replica, while {@link StrongListings} serves listings.
+ *
+ * <p>In a range read, a replica reports a row's ballot as its version stamp only if it voted in
+ * that ballot. Equal stamps from a quorum therefore prove that Paxos chose the state.
  */
-record StrongRangeSource(
+record StrongScanSource(
         ShardContext shard,
-        StrongListingSource listing,
         MaintenanceListener maintenance,
         BiConsumer<StrongRequest, Consumer<StrongOutcome>> reader)
-        implements RangeSource {
+        implements ListingSource, RangeSource {
 
     @Override
     public boolean isStrong() {
@@ -53,12 +57,35 @@ record StrongRangeSource(
 
     @Override
     public QuorumSpec quorum() {
-        return listing.quorum();
+        return new QuorumSpec(
+                StrongPlacement.replicaCount(shard),
+                ReplicaCount.Symbolic.QUORUM,
+                Quorum.Kind.STRICT);
     }
 
     @Override
     public List<PreferenceList> preferenceLists(PartitionId partition) {
-        return listing.preferenceLists(partition);
+        return StrongPlacement.preferenceLists(shard, partition);
+    }
+
+    @Override
+    public boolean requiresVerifiedReplicas() {
+        return true;
+    }
+
+    /** A replica that is switching epochs or catching up may be ready soon. */
+    @Override
+    public boolean isRetryable(Reason rejection) {
+        return switch (rejection) {
+            case OVERLOADED, NOT_READY, OTHER_EPOCH -> true;
+            case UNSUPPORTED, FULL, EXPIRED, STORAGE_FAILED, MISDIRECTED, DATA_LOST -> false;
+        };
+    }
+
+    /** Strong keys need no such check, because a scan without a majority fails anyway. */
+    @Override
+    public boolean mustBeComplete() {
+        return false;
     }
 
     @Override
@@ -105,36 +132,22 @@ record StrongRangeSource(
 
     /** Serves one page. */
     void serve(ReadRange request, Consumer<PeerReply> listener) {
-        PeerReply rejection = StrongReplica.rejectionIfNotReady(shard, request);
-        if (rejection != null) {
-            listener.accept(rejection);
-            return;
-        }
-        shard.engine()
-                .scan(
-                        request.fetch().registerScan(VotedTombstones.INSTANCE),
-                        scanResult -> listener.accept(buildReply(request, scanResult)));
+        StrongReplica.scanIfReady(
+                shard,
+                request,
+                request.fetch().registerScan(VotedTombstones.INSTANCE),
+                listener,
+                result -> listener.accept(buildReply(request, result)));
     }
 
-    private PeerReply buildReply(ReadRange request, RegisterListing.@Nullable Result scanResult) {
-        PeerReply rejection = StrongReplica.rejectionIfNotReady(shard, request);
-        if (rejection != null) {
-            return rejection;
-        }
-        if (scanResult == null) {
-            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.OVERLOADED);
-        }
+    private PeerReply buildReply(ReadRange request, RegisterListing.Result scanResult) {
         StoredAcceptors acceptors = StoredAcceptors.forCurrentEpoch(shard);
         PartitionState partition = acceptors.partitionState(scanResult.partitionRow());
         if (partition == null) {
             maintenance.checkPartitionRow(request.fetch().keys().partition());
         }
-        // An incoming replica may be incomplete, because a majority of the current ring's replicas
-        // lists every key.
-        if (partition == null
-                || (partition.role() == PartitionState.ReplicaRole.CURRENT
-                        && !partition.isComplete())) {
-            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.NOT_READY);
+        if (partition == null || !partition.canServeScans()) {
+            return shard.rejection(request, Reason.NOT_READY);
         }
         List<RangeRow> rows = new ArrayList<>(scanResult.page().entries().size());
         boolean withValues = request.fetch().withValues();
