@@ -188,10 +188,9 @@ class OtherQuorumsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"V0_6, 1, false", "V0_6, 2, false", "V0_7, 1, true", "V0_7, 2, false"})
-    void prefixDeleteIsPartialOnlyWithoutTheEarlierOverlapOfAChangeThatCanEnd(
-            ClusterVersion version, int earlierN, boolean isPartial) {
-        cluster = new ScriptedCluster(3, 4, version);
+    @CsvSource({"1, true", "2, false"})
+    void prefixDeleteIsPartialOnlyWithoutTheEarlierOverlap(int earlierN, boolean isPartial) {
+        cluster = new ScriptedCluster(3, 4, ClusterVersion.V0_9);
         cluster.applyMetadata(new Command.SetStrongCopies(3));
         cluster.advanceMillis(10_000);
         configure(earlierN, earlierN, earlierN, Quorum.Kind.SLOPPY, false);
