@@ -2,14 +2,12 @@ package coterie.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.client.Coterie;
 import coterie.client.CoterieException;
 import coterie.config.SettingSources;
 import coterie.ring.await.Await;
-import coterie.server.FirstReleaseCluster;
 import coterie.verify.VerificationResults.Guarantee;
 import java.nio.file.Path;
 import java.util.List;
@@ -84,33 +82,6 @@ class PlainClientTest {
                                     .assertSuccess())
                     .contains("ok      plain writes");
             assertThat(cluster.run(0, "keys", "coterie-verify").assertSuccess()).isEmpty();
-        }
-    }
-
-    @Test
-    void onlyThePlainCheckNeedsAFinalUpgrade(@TempDir Path directory) throws Exception {
-        FirstReleaseCluster.create(directory, 1);
-        try (PartitionableCluster cluster =
-                new PartitionableCluster(directory, 1, "--partitions=8", "--upgrade.hold")
-                        .startAll()) {
-            CliResult plain =
-                    CliResult.run(
-                            "verify",
-                            "--plain",
-                            "--checks=150",
-                            "--duration=1h",
-                            "--url",
-                            cluster.url(0));
-            assertThat(plain.status()).isOne();
-            assertThat(plain.err()).contains("upgrade to 0.5.0 is final");
-            CliResult.run(
-                            "verify",
-                            "--no-strong",
-                            "--checks=150",
-                            "--duration=1h",
-                            "--url",
-                            cluster.url(0))
-                    .assertSuccess();
         }
     }
 

@@ -200,11 +200,10 @@ public final class RingChangeWatcher {
                                 + member.id()
                                 + " has lost "
                                 + lost.describe()
-                                + "; see 'coterie accept-loss --help'. Until the upgrade to 0.8 is final,"
-                                + " the change waits if it moves them");
+                                + "; see 'coterie accept-loss --help'");
             }
         } catch (UnreachableException | ProblemException _) {
-            // The member is down or older, and 'status' has the same information.
+            // The member is down, and 'status' has the same information.
         }
     }
 

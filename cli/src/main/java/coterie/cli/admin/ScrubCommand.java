@@ -7,7 +7,6 @@ import coterie.cli.command.DurationConverter;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
-import coterie.http.document.CorruptionDocument;
 import coterie.http.document.NodeDocument;
 import coterie.replication.api.Losses;
 import coterie.replication.repair.ScrubStatus;
@@ -66,18 +65,18 @@ public final class ScrubCommand implements Subcommand {
             System.err.println(id + ": scrubbing");
             ScrubStatus result = runPass(node);
             NodeDocument after = await(id, node, ScrubCommand::pendingRepair);
-            Losses lost = scrubStatus(after).lost();
+            Losses lost = after.scrub().lost();
             if (lost.count() > 0) {
                 throw new ProblemException("failed: " + id + " " + describe(lost));
             }
-            List<String> setAside = new ArrayList<>(corruption(after).setAside());
-            setAside.removeAll(corruption(before).setAside());
+            List<String> setAside = new ArrayList<>(after.corruption().setAside());
+            setAside.removeAll(before.corruption().setAside());
             try (StandardOutput console = new StandardOutput()) {
                 if (!setAside.isEmpty()) {
                     console.line(
                             "%s has set corrupt files aside in %s, and was refilled"
                                     .formatted(id, String.join(", ", setAside)));
-                } else if (result != null && result.passes() > scrubStatus(before).passes()) {
+                } else if (result != null && result.passes() > before.scrub().passes()) {
                     if (!result.hasAllChecksums()) {
                         System.err.println(
                                 "coterie: warning: "
@@ -134,7 +133,7 @@ public final class ScrubCommand implements Subcommand {
                 previous = problem;
                 changedNanos = System.nanoTime();
             } else if (System.nanoTime() - changedNanos >= repairTimeout.toNanos()) {
-                Losses lost = report == null ? Losses.NONE : scrubStatus(report).lost();
+                Losses lost = report == null ? Losses.NONE : report.scrub().lost();
                 throw new ProblemException(
                         "failed: "
                                 + id
@@ -168,7 +167,7 @@ public final class ScrubCommand implements Subcommand {
     }
 
     private static Optional<String> outage(NodeDocument node) {
-        return corruption(node).shards().stream()
+        return node.corruption().shards().stream()
                 .findFirst()
                 .map(shard -> "has a corrupt " + shard.file() + ": " + shard.problem())
                 .or(() ->
@@ -178,15 +177,12 @@ public final class ScrubCommand implements Subcommand {
     }
 
     private static Optional<String> pendingRepair(NodeDocument node) {
-        long rows = scrubStatus(node).unrepaired();
+        long rows = node.scrub().unrepaired();
         long partitions =
                 node.unverified().stream()
                         .filter(entry -> entry.target().equals(node.id()))
                         .count();
-        NodeDocument.Strong strong = node.strong();
-        if (strong != null) {
-            partitions = Math.max(partitions, strong.status().learningPartitions());
-        }
+        partitions = Math.max(partitions, node.strong().status().learningPartitions());
         Optional<String> backlog =
                 rows + partitions == 0
                         ? Optional.empty()
@@ -194,22 +190,5 @@ public final class ScrubCommand implements Subcommand {
                                 "has %s corrupt rows to repair, and %s partitions to refill"
                                         .formatted(rows, partitions));
         return outage(node).or(() -> backlog);
-    }
-
-    private static ScrubStatus scrubStatus(NodeDocument node) {
-        return require(node.scrub(), node);
-    }
-
-    private static CorruptionDocument corruption(NodeDocument node) {
-        return require(node.corruption(), node);
-    }
-
-    private static <T> T require(@Nullable T field, NodeDocument node) {
-        if (field == null) {
-            throw new ProblemException(
-                    "failed: %s runs version %s; upgrade it first"
-                            .formatted(node.id(), node.version()));
-        }
-        return field;
     }
 }

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.util.List;
 
 /**
- * Parses the JSON responses of the admin API from nodes of any version: unknown fields are ignored,
+ * Parses the JSON responses of the admin API, also from a newer node: unknown fields are ignored,
  * and a missing list is empty. Jackson's introspection of records slows start-up, so commands such
  * as {@code get} and {@code put} do not use this class.
  */

@@ -16,9 +16,6 @@ public record AnonymousAccess(List<String> roles) {
     /** Asks a cluster. It shows the roles only to an admin, and to the anonymous caller. */
     public static AnonymousAccess of(ApiClient api) {
         JsonNode caller = api.caller();
-        if (!caller.has("name")) {
-            return new AnonymousAccess(List.of(Grant.Role.ADMIN.toString()));
-        }
         return new AnonymousAccess(
                 caller.path("name").asText().equals(Credential.ANONYMOUS)
                         ? caller.path("roles").valueStream().map(JsonNode::asText).toList()

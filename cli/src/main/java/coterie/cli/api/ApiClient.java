@@ -242,12 +242,8 @@ public final class ApiClient {
                 return false;
             }
             Map<String, String> problem = topLevelFields();
-            if (problem.containsKey("key")) {
-                return key.bucket().equals(problem.get("bucket"))
-                        && PercentEncoding.encode(key.bytes()).equals(problem.get("key"));
-            }
-            // Nodes up to 0.3.0 name the key only in the detail.
-            return problem.getOrDefault("detail", "").contains("'" + key + "'");
+            return key.bucket().equals(problem.get("bucket"))
+                    && PercentEncoding.encode(key.bytes()).equals(problem.get("key"));
         }
 
         /**
@@ -463,20 +459,16 @@ public final class ApiClient {
         return getJson("/v1/node").at("/strong/inUse").asBoolean();
     }
 
-    /** The caller's name and roles. Both are missing if an older node lacks the route. */
+    /** The caller's name and roles. */
     public JsonNode caller() {
-        return ResponseJson.parse(get("/v1/caller").requireSuccessOrNotFound().body());
+        return getJson("/v1/caller");
     }
 
     /**
      * Fails unless the caller has the role on all buckets, so that a command does not stop halfway.
      */
     public void requireRole(Grant.Role role, Collection<String> buckets) {
-        ApiResponse response = get("/v1/caller").requireSuccessOrNotFound();
-        if (response.status() == 404) {
-            return; // An older node lacks this route, but still authorizes each request.
-        }
-        JsonNode caller = ResponseJson.parse(response.body());
+        JsonNode caller = caller();
         List<Grant> grants = new ArrayList<>();
         caller.path("roles").forEach(text -> grants.add(Grant.parse(text.asText())));
         for (String bucket : buckets) {
@@ -486,32 +478,6 @@ public final class ApiClient {
                                 .formatted(role, bucket, caller.path("name").asText(), grants));
             }
         }
-    }
-
-    /**
-     * Returns null if every node makes reads overlap writes by itself, which an explicit R would
-     * prevent. Before cluster version 0.7, returns the bucket's r, raised so that R + W exceeds N.
-     */
-    public @Nullable String readQuorumForOlderNodes(String bucket, Map<String, String> headers) {
-        ApiResponse upgrade = request("GET", "/v1/cluster/upgrade", headers, null);
-        if (upgrade.status() == 200
-                && !ResponseJson.parse(upgrade.body())
-                        .path("clusterVersion")
-                        .asText("0.1")
-                        .matches("0\\.[1-6]")) {
-            return null;
-        }
-        JsonNode properties = bucketProperties(bucket, headers);
-        int n = properties.path("n").asInt();
-        int w = quorumSize(properties.path("w"), n);
-        if (quorumsOverlap(properties)) {
-            // A node caps the bucket's r at the number of members, but rejects such a header.
-            int r = properties.path("r").asInt();
-            return r > 1 && r > ownerCount() ? "all" : properties.path("r").asText();
-        }
-        // Unlike a number, "quorum" and "all" are also valid
-        // when the cluster has fewer than N members.
-        return 2 * w >= n ? "quorum" : "all";
     }
 
     /**
@@ -546,7 +512,7 @@ public final class ApiClient {
         };
     }
 
-    /** The number of hints that the reachable members hold, or 0 if the node does not report it. */
+    /** The number of hints that the reachable members hold, or 0 if the caller may not see it. */
     public long pendingHintCount() {
         return safetyOfMembers()
                 .valueStream()

@@ -17,11 +17,8 @@ public record ClusterSetup(MemberClients clients, List<Member> members) {
     private static final Duration POLL_PAUSE = Duration.ofMillis(100);
     private static final int MAX_POLLS = 100;
 
-    /** Returns 0 for a release without a fencing floor. */
     public static long fencingFloorOf(ApiClient node) {
-        return ResponseJson.parse(node.get(FLOOR_PATH).requireSuccessOrNotFound().body())
-                .path("floor")
-                .asLong();
+        return node.getJson(FLOOR_PATH).path("floor").asLong();
     }
 
     /**
@@ -36,12 +33,12 @@ public record ClusterSetup(MemberClients clients, List<Member> members) {
             var _ = post(FLOOR_PATH, Map.of("floor", floor));
             awaitOnEachMember(node -> fencingFloorOf(node) >= floor);
         } catch (ProblemException e) {
-            if (!e.hasCode("forbidden") && !e.isMissingRoute() && !e.isUpgradePending()) {
+            if (!e.hasCode("forbidden")) {
                 throw e;
             }
             System.err.println(
                     "coterie: warning: locks may repeat the old cluster's fencing tokens, because"
-                            + " raising them needs the role admin:* and a final upgrade to 0.5");
+                            + " raising them needs the role admin:*");
         }
     }
 

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.metadata.ClusterVersion;
-import java.util.EnumSet;
 
 /**
  * The default quorum of a cluster, or of the cluster that a backup or an export was taken from. It
@@ -18,14 +17,14 @@ public enum DefaultQuorum {
         return isStrict ? STRICT : SLOPPY;
     }
 
+    /** A node of 0.9 does not know that buckets will become strict. */
     public static DefaultQuorum of(ApiClient node) {
-        JsonNode upgrade =
-                ResponseJson.parse(node.get("/v1/cluster/upgrade").requireSuccess().body());
-        String version = upgrade.path("clusterVersion").asText();
+        JsonNode upgrade = node.getJson("/v1/cluster/upgrade");
         return of(
                 !upgrade.has("becomingStrict")
-                        && EnumSet.range(ClusterVersion.V0_1, ClusterVersion.V0_9).stream()
-                                .noneMatch(earlier -> earlier.label().equals(version)));
+                        && !upgrade.path("nodeVersion")
+                                .asText()
+                                .equals(ClusterVersion.V0_9.label()));
     }
 
     public BucketProperties properties() {

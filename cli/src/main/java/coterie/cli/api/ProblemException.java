@@ -62,9 +62,9 @@ public final class ProblemException extends RuntimeException {
         return status < 500 && status != OVERLOADED;
     }
 
-    /** Whether waiting may help. It does not bring back lost data, or finish an upgrade. */
+    /** Whether waiting may help. It does not bring back lost data. */
     public boolean isTransient() {
-        return !isNonRetryable() && !isUpgradePending() && !isDataLost();
+        return !isNonRetryable() && !isDataLost();
     }
 
     public boolean isOverload() {
@@ -83,14 +83,6 @@ public final class ProblemException extends RuntimeException {
     /** The problem document's {@code detail}, or an empty string. */
     public String detail() {
         return document.path("detail").asText();
-    }
-
-    /** Whether a feature is unavailable until the cluster's upgrade is final. */
-    public boolean isUpgradePending() {
-        // A node of version 0.3.0 lacks the upgradePending field, so its message is checked too.
-        return document.path("upgradePending").asBoolean()
-                || (hasCode("not-ready") && document.path("detail").asText().contains("upgrade"))
-                || document.path("message").asText().contains("once the upgrade is final");
     }
 
     /** The distinct states of the replicas in a quorum failure. */

@@ -103,14 +103,9 @@ record BackupParticipants(SortedMap<String, ApiClient> clients) {
         }
     }
 
-    /** Cancelling an unknown attempt does nothing, but needs the route and the role. */
+    /** Cancelling an unknown attempt does nothing, but needs the role. */
     private static void requireCanTakePart(String member, ApiClient client) {
-        if (client.request("DELETE", "/v1/node/backups/none", Map.of(), null)
-                        .requireSuccessOrNotFound()
-                        .status()
-                == 404) {
-            throw new ProblemException(member + " runs a version before 0.4.0; upgrade it");
-        }
+        client.request("DELETE", "/v1/node/backups/none", Map.of(), null).requireSuccess();
         // A node that is cut off is not ready, but accepts requests, and then names its region.
         ApiClient.ApiResponse readiness = client.get("/health/ready");
         if (readiness.status() != 200 && readiness.header("Coterie-Region") == null) {
@@ -118,12 +113,12 @@ record BackupParticipants(SortedMap<String, ApiClient> clients) {
         }
     }
 
-    /** Tells the members that the backup is complete. Versions before 0.5.0 lack the route. */
+    /** Tells the members that the backup is complete. */
     void reportCompletion() {
         clients.forEach((member, client) -> {
             try {
                 client.request("POST", "/v1/node/backup/completed", Map.of(), null)
-                        .requireSuccessOrNotFound();
+                        .requireSuccess();
             } catch (ProblemException | UnreachableException e) {
                 System.err.println(
                         "coterie: warning: %s has not recorded the backup: %s"

@@ -158,8 +158,7 @@ final class ClusterSnapshot implements AutoCloseable {
     private Path download(String member, ApiClient client, Path directory, Progress progress) {
         Path file = directory.resolve(member + ".zip");
         try (OutputStream out = new WorkFileOutput(file);
-                BackupDownload download =
-                        new BackupDownload(member, client, path(), headers, out)) {
+                BackupDownload download = new BackupDownload(client, path(), headers, out)) {
             var _ = download.copyAndVerify(() -> progress.add(1));
             return file;
         } catch (IOException e) {

@@ -68,10 +68,6 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
                                         remedy + AnonymousAccess.CREATE_TOKEN)));
     }
 
-    private static boolean isAnonymous(JsonNode caller) {
-        return caller.path("name").asText(Credential.ANONYMOUS).equals(Credential.ANONYMOUS);
-    }
-
     private void restoreTokens() throws InterruptedException {
         if (tokens().isEmpty()) {
             throw new ProblemException(
@@ -96,7 +92,7 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
                 "the backup has %s, which only --tokens restores"
                         .formatted(RestoreSelection.count(tokens().size(), "access token"));
         // Even an older backup without tokens may come from a cluster that had a root token.
-        if (isAnonymous(cluster.api().caller())) {
+        if (cluster.api().caller().path("name").asText().equals(Credential.ANONYMOUS)) {
             warn(
                     "the restored data can be read and changed without an access token; "
                             + (tokens().isEmpty() ? "see 'coterie token create --help'" : missing));

@@ -172,10 +172,6 @@ public final class DropCommand implements Subcommand {
                         "a replica is unavailable, and may have keys that fewer than the bucket's w primaries stored");
                 response = api.bulkRequest("DELETE", target, headers);
             }
-            if (response.status() == 405) {
-                throw ProblemException.of(response)
-                        .withSuffix("; drop needs a node of version 0.3.0 or later");
-            }
             boolean isTransient = response.status() == 429 || response.status() == 503;
             if (!isTransient) {
                 JsonNode page = ResponseJson.parse(response.requireSuccess().body());

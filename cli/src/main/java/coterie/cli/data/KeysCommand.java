@@ -76,11 +76,7 @@ public final class KeysCommand implements Subcommand {
         }
         boolean needsOverlap = readQuorum.r() == null && strong.keySpace() == KeySpacePath.ORDINARY;
         if (needsOverlap) {
-            headers =
-                    KeyPages.completeListing(
-                            headers,
-                            readQuorum.quorumForListing(
-                                    api, strong.keySpace(), pages.bucket(), timeout));
+            headers = KeyPages.completeListing(headers, null);
         }
         try {
             printKeys(api, headers);

@@ -95,11 +95,9 @@ public final class PutCommand implements Subcommand {
             headers.put("Coterie-Overwrite", overwrite.toString());
         }
         ApiClient api = client.client();
-        ApiClient.ApiResponse response =
-                api.request("PUT", keyParameters.path(api, space), headers, bytes())
-                        .requireSuccess();
-        expiry.requireApplied(response);
-        response.warnIfPartial();
+        api.request("PUT", keyParameters.path(api, space), headers, bytes())
+                .requireSuccess()
+                .warnIfPartial();
         return 0;
     }
 

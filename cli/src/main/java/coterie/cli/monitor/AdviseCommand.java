@@ -77,14 +77,12 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
         return status;
     }
 
-    /** Nodes before 0.8 lack the route, and the advice is useful without it. */
+    /** The advice is useful even if this request fails. */
     private List<String> loweredQuorums(ApiClient api) {
         try {
             return UsageText.loweredQuorums(UsageText.fetch(api), bucket);
         } catch (UnreachableException | ProblemException e) {
-            return (e instanceof ProblemException problem && problem.isMissingRoute())
-                    ? List.of()
-                    : List.of("the callers' own quorums are unknown: " + e.getMessage());
+            return List.of("the callers' own quorums are unknown: " + e.getMessage());
         }
     }
 
@@ -101,7 +99,9 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
     @Override
     public void print(Advice advice, StandardOutput console) {
         Advice.Setting cheapest = advice.cheapest();
-        if (cheapest == null) {
+        Advice.Setting recommended = advice.recommended();
+        Comparison comparison = advice.comparison();
+        if (cheapest == null || recommended == null || comparison == null) {
             console.line(
                     "no advice yet: "
                             + advice.samples()
@@ -113,13 +113,9 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
             }
             return;
         }
-        Advice.Setting recommended = advice.recommended();
-        // Nodes of 0.4.0 and earlier recommend nothing.
-        if (recommended != null) {
-            console.line(
-                    "R=%s W=%s is recommended: ".formatted(recommended.r(), recommended.w())
-                            + "it is fresh enough, and tolerates as many failures as the default R and W");
-        }
+        console.line(
+                "R=%s W=%s is recommended: ".formatted(recommended.r(), recommended.w())
+                        + "it is fresh enough, and tolerates as many failures as the default R and W");
         Advice.Goal goal = advice.wish();
         String percent = Figures.plain(goal.freshPercent());
         String target =
@@ -142,22 +138,15 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
                                         advice.samples())
                         + (advice.warning() == null ? "" : "; but " + advice.warning()));
         console.line("");
-        if (advice.command() != null) {
-            notes(advice).forEach(console::line);
-            console.line("");
-        }
+        notes(advice).forEach(console::line);
+        console.line("");
         (bucket == null ? predictions(advice) : measurements(advice))
                 .lines()
                 .forEach(console::line);
-        // Nodes before 0.9 send no comparison.
-        if (advice.comparison() != null) {
-            printComparison(advice, advice.comparison(), console);
-        }
-        if (advice.command() != null) {
-            console.line("");
-            console.line("To apply the recommendation:");
-            console.line("  " + advice.command());
-        }
+        printComparison(advice, comparison, console);
+        console.line("");
+        console.line("To apply the recommendation:");
+        console.line("  " + advice.command());
     }
 
     private static void printComparison(

@@ -10,9 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +27,7 @@ final class ReplicationBacklog {
     private final List<HintRow> hints = new ArrayList<>();
     private final List<RepairRow> repairs = new ArrayList<>();
     private final List<String> losses = new ArrayList<>();
-    private final Map<String, @Nullable Strong> strongByNode = new LinkedHashMap<>();
+    private final Map<String, Strong> strongByNode = new LinkedHashMap<>();
 
     private record HintRow(String holder, HintsDocument.Target hints) {}
 
@@ -40,7 +38,7 @@ final class ReplicationBacklog {
     void add(String id, NodeDocument node) {
         strongByNode.put(id, node.strong());
         ScrubStatus scrub = node.scrub();
-        if (scrub != null && scrub.lost().count() > 0) {
+        if (scrub.lost().count() > 0) {
             losses.add(id + " has lost " + scrub.lost().describe());
         }
         node.hints().forEach(target -> hints.add(new HintRow(id, target)));
@@ -82,8 +80,7 @@ final class ReplicationBacklog {
                 .column("LAST FULL COMPARISON", RepairRow::verified)
                 .lines()
                 .forEach(lines::add);
-        if (strongByNode.values().stream()
-                .anyMatch(statistics -> statistics != null && statistics.inUse())) {
+        if (strongByNode.values().stream().anyMatch(Strong::inUse)) {
             lines.add("");
             addStrongKeys(lines);
         }
@@ -132,23 +129,21 @@ final class ReplicationBacklog {
     }
 
     private void addStrongKeys(List<String> lines) {
-        new TextTable<>(List.copyOf(strongByNode.keySet()))
-                .column("STRONG KEYS", id -> id)
-                .column("ROUNDS", strongColumn(Strong::rounds))
-                .column("SECOND ROUNDS", strongColumn(Strong::secondRounds))
-                .column("REFUSED", strongColumn(Strong::refusedBallots))
-                .column("UNKNOWN", strongColumn(Strong::unknownOutcomes))
-                .column("WAITING", strongColumn(statistics -> statistics.status().waitingKeys()))
-                .column(
-                        "UNREPAIRED",
-                        strongColumn(statistics -> statistics.status().unrepairedKeys()))
+        new TextTable<>(List.copyOf(strongByNode.entrySet()))
+                .column("STRONG KEYS", Map.Entry::getKey)
+                .column("ROUNDS", node -> node.getValue().rounds())
+                .column("SECOND ROUNDS", node -> node.getValue().secondRounds())
+                .column("REFUSED", node -> node.getValue().refusedBallots())
+                .column("UNKNOWN", node -> node.getValue().unknownOutcomes())
+                .column("WAITING", node -> node.getValue().status().waitingKeys())
+                .column("UNREPAIRED", node -> node.getValue().status().unrepairedKeys())
                 .column(
                         "PARTITIONS TO LEARN",
-                        strongColumn(statistics -> statistics.status().learningPartitions()))
+                        node -> node.getValue().status().learningPartitions())
                 .lines()
                 .forEach(lines::add);
         strongByNode.forEach((id, statistics) -> {
-            if (statistics != null && statistics.status().lostPartitions() > 0) {
+            if (statistics.status().lostPartitions() > 0) {
                 lines.add(
                         id
                                 + " finds too few replicas of "
@@ -156,9 +151,5 @@ final class ReplicationBacklog {
                                 + " partitions; if they are permanently lost, see './coterie accept-loss --help'");
             }
         });
-    }
-
-    private Function<String, @Nullable Object> strongColumn(Function<Strong, Object> field) {
-        return id -> Optional.ofNullable(strongByNode.get(id)).map(field).orElse(null);
     }
 }

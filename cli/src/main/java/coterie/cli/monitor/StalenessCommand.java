@@ -73,7 +73,7 @@ public final class StalenessCommand extends DocumentCommand<Staleness> {
                 console,
                 "further reads needed to show 99% fresh",
                 named(staleness, Staleness.Estimate::readsNeeded));
-        note(console, "not reporting, because they are down or older", staleness.notReporting());
+        note(console, "not reporting, because they are down", staleness.notReporting());
         note(console, "not checked while their n or w changes", staleness.paused());
         note(console, "counted since their n or w has changed", staleness.restarted());
         if (staleness.regional()) {

@@ -131,7 +131,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         }
     }
 
-    /** Nodes before 0.8 lack the route, and the rest of the status is still useful. */
+    /** The rest of the status is useful even if this request fails. */
     private List<String> availabilityWarnings() {
         try {
             return client().getJson(OutageOptions.PATH)
@@ -140,9 +140,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                     .map(JsonNode::asText)
                     .toList();
         } catch (UnreachableException | ProblemException e) {
-            return (e instanceof ProblemException problem && problem.isMissingRoute())
-                    ? List.of()
-                    : List.of("unknown: " + e.getMessage());
+            return List.of("unknown: " + e.getMessage());
         }
     }
 
@@ -153,8 +151,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
             try {
                 assessment = client().getJson("/v1/cluster/safety");
             } catch (UnreachableException | ProblemException e) {
-                if (e instanceof ProblemException problem
-                        && (problem.isAccessDenied() || problem.isMissingRoute())) {
+                if (e instanceof ProblemException problem && problem.isNonRetryable()) {
                     throw e;
                 }
                 assessment = unknownSafety(e);
@@ -263,11 +260,11 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     private void printPendingUpgrade(StandardOutput console) {
         try {
             JsonNode upgrade = client().getJson("/v1/cluster/upgrade");
-            if (!upgrade.path("final").asBoolean(true)) {
+            if (!upgrade.path("final").asBoolean()) {
                 console.line(UpgradeText.of(upgrade));
             }
         } catch (UnreachableException | ProblemException _) {
-            // Nodes before 0.5 lack the route, and the rest of the status is still useful.
+            // The rest of the status is still useful.
         }
     }
 
@@ -333,12 +330,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                                                 region.path("oldestRepairSeconds").asLong())
                                         : "not since startup")
                 .column("LAG", StatusCommand::lagColumn)
-                .column(
-                        "OLDEST REGION",
-                        region ->
-                                region.has("oldest")
-                                        ? (region.path("oldest").asBoolean() ? "yes" : "no")
-                                        : "unknown")
+                .column("OLDEST REGION", region -> region.path("oldest").asBoolean() ? "yes" : "no")
                 .lines();
     }
 

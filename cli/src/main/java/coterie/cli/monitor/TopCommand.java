@@ -132,7 +132,7 @@ public final class TopCommand implements Subcommand {
                     current.notReporting().isEmpty()
                             ? List.of()
                             : List.of(
-                                    "not reporting, because they are down or older: "
+                                    "not reporting, because they are down: "
                                             + String.join(", ", current.notReporting())));
             previous = current;
         }

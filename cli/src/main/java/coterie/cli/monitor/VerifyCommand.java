@@ -230,7 +230,6 @@ public final class VerifyCommand implements Subcommand {
                             addRegion(canary, urlClient, region, regionMembers, List.of(members)));
         }
         if (withPlain) {
-            requireTouchInPlace(api);
             canary.addPlainClients(nodesOfOneRegion(api, List.of(members)));
         }
         return canary;
@@ -246,26 +245,6 @@ public final class VerifyCommand implements Subcommand {
         VerificationResults results = canary.runFinalChecks(convergenceTimeout);
         results.reportLines().forEach(System.out::println);
         return results.hasPassed() ? 0 : 1;
-    }
-
-    /** No route reports whether the upgrade is final, but until then a touch creates a new dot. */
-    private void requireTouchInPlace(ApiClient api) {
-        String path = "/v1/kv/" + KeyParameters.percentEncode(bucket) + "/" + UUID.randomUUID();
-        ApiClient majority =
-                api.withHeader("Coterie-R", "quorum")
-                        .withHeader("Coterie-W", "quorum")
-                        .withHeader("Accept", ApiClient.OBJECT_DOCUMENT_TYPE);
-        majority.request("PUT", path, Map.of(), new byte[1]).requireSuccess();
-        List<String> dots = majority.getJson(path).findValuesAsText("dot");
-        ApiClient.ApiResponse touch =
-                majority.request("PATCH", path, Map.of("Coterie-TTL", "none"), null);
-        boolean isDotKept = majority.getJson(path).findValuesAsText("dot").equals(dots);
-        majority.request("DELETE", path, Map.of(), null).requireSuccess();
-        if (!isDotKept || touch.status() == 405) {
-            throw new ProblemException(
-                    "not-verified: --plain needs a cluster whose upgrade to 0.5.0 is final");
-        }
-        touch.requireSuccess();
     }
 
     /** Sloppy and local quorums overlap only within a region. */

@@ -1,7 +1,6 @@
 package coterie.cli.options;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.MemberClients;
 import coterie.cli.command.StandardStream;
 import coterie.client.Codec;
@@ -289,17 +288,6 @@ public final class ClientOptions {
         /** The value of {@code --r}, or null. */
         public @Nullable String r() {
             return r;
-        }
-
-        /**
-         * Returns {@code --r} if it is set. Otherwise returns null, unless older nodes need an R to
-         * list all keys.
-         */
-        public @Nullable String quorumForListing(
-                ApiClient api, KeySpacePath space, String bucket, Timeout timeout) {
-            return r != null || space == KeySpacePath.STRONG
-                    ? r
-                    : api.readQuorumForOlderNodes(bucket, timeout.headers());
         }
     }
 

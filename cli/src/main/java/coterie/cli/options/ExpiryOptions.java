@@ -1,7 +1,5 @@
 package coterie.cli.options;
 
-import coterie.cli.api.ApiClient;
-import coterie.cli.api.ProblemException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -27,18 +25,5 @@ public final class ExpiryOptions {
     public void addTo(Map<String, String> headers) {
         ClientOptions.Consistency.putIfNotNull(headers, "Coterie-TTL", ttl);
         ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Expires", expires);
-    }
-
-    /** Fails if the node has ignored the expiry of a successful write. */
-    public void requireApplied(ApiClient.ApiResponse response) {
-        if (isSet() && !"none".equalsIgnoreCase(ttl) && response.expires() == null) {
-            throw expiryIgnoredError();
-        }
-    }
-
-    /** A node of version 0.2.0 ignores the headers without an error. */
-    public static ProblemException expiryIgnoredError() {
-        return new ProblemException(
-                "unsupported: the value was stored without its expiry, because the node is too old");
     }
 }

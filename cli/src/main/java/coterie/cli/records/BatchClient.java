@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the batches of an import or an export. Batches are only a fast path: the caller resends
- * individually every request that was not executed, which also supports nodes without the batch
- * API. Thread-safe.
+ * individually every request that was not executed. Thread-safe.
  */
 public final class BatchClient {
 
@@ -68,15 +67,9 @@ public final class BatchClient {
     }
 
     private final ApiClient client;
-    private volatile boolean isAvailable = true;
 
     public BatchClient(ApiClient client) {
         this.client = client;
-    }
-
-    /** False once a response has shown that the node or proxy lacks the batch API. */
-    public boolean isAvailable() {
-        return isAvailable;
     }
 
     /**
@@ -168,7 +161,7 @@ public final class BatchClient {
     private @Nullable Lines open(
             List<byte[]> requests, Map<String, String> headers, boolean isResend)
             throws IOException {
-        if (!isAvailable || requests.isEmpty()) {
+        if (requests.isEmpty()) {
             return null;
         }
         ByteArrayOutputStream body = new ByteArrayOutputStream();
@@ -176,9 +169,6 @@ public final class BatchClient {
         try {
             return new Lines(post(client, headers, body.toByteArray()));
         } catch (ProblemException e) {
-            if (e.isMissingRoute()) {
-                isAvailable = false;
-            }
             if (e.isClientError() && !(isResend && e.isOverload())) {
                 return null;
             }

@@ -29,9 +29,8 @@ public final class AcceptLossCommand implements Subcommand {
             """
             Recent transactions may be partially applied, and a retry may apply one twice: check rules that span keys.
             Locks may be granted again: stop their earlier holders.
-            If the upgrade to 0.5 is final:
-              DynamoDB indexes are now rebuilt, and can be read again when their table is ACTIVE.
-              Change feed cursors return 410, and consumers must start again.
+            DynamoDB indexes are now rebuilt, and can be read again when their table is ACTIVE.
+            Change feed cursors return 410, and consumers must start again.
             """;
 
     @Mixin private final ClientOptions client = new ClientOptions();

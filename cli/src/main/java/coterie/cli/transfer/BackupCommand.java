@@ -89,8 +89,7 @@ public final class BackupCommand implements Subcommand {
     /** Verifies the backup while it is copied, and returns its description. */
     private String download(OutputStream out) throws IOException {
         try (BackupDownload download =
-                new BackupDownload(
-                        "the node", client.client(), "/v1/node/backup", options.headers(), out)) {
+                new BackupDownload(client.client(), "/v1/node/backup", options.headers(), out)) {
             BackupFile.Manifest manifest = download.copyAndVerify(() -> {});
             return manifest.node()
                     + " at "

@@ -28,7 +28,6 @@ public final class BackupDownload extends InputStream {
 
     private final ApiClient node;
 
-    /** Null before 0.9.0. */
     private final @Nullable String id;
 
     private final InputStream in;
@@ -39,26 +38,15 @@ public final class BackupDownload extends InputStream {
     /**
      * Starts the download.
      *
-     * @param name the node, for messages
      * @param headers see {@link BackupOptions#headers}
      */
     public BackupDownload(
-            String name,
-            ApiClient node,
-            String path,
-            Map<String, String> headers,
-            OutputStream out) {
+            ApiClient node, String path, Map<String, String> headers, OutputStream out) {
         Response response = node.download(path, headers);
         this.node = node;
         this.id = response.header(BackupRoutes.ID_HEADER);
         this.in = response.stream();
         this.out = out;
-        if (id == null && headers.containsKey(BackupRoutes.PREFER_HEADER)) {
-            System.err.println(
-                    "coterie: warning: "
-                            + name
-                            + " runs a version before 0.9.0, which ignores --prefer-backup");
-        }
     }
 
     @Override
@@ -93,11 +81,6 @@ public final class BackupDownload extends InputStream {
 
     /** Asks the node why the response was cut off. */
     private String explain(IOException e) {
-        if (id == null) {
-            return e.getMessage()
-                    + "; a node aborts a backup if it stops, needs the disk space, or its client"
-                    + " reads too slowly. Before 0.9.0, it does not say which";
-        }
         try {
             ApiClient.ApiResponse failure = node.get("/v1/node/backups/" + id + "/failure");
             return failure.status() == 404

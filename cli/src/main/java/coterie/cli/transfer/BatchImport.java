@@ -61,9 +61,7 @@ final class BatchImport {
                         .filter(pending ->
                                 pending.line().siblings().size() == 1 && !pending.line().hasMap())
                         .toList();
-        if (batchable.size() < 2
-                || target.space() == KeySpacePath.STRONG
-                || !batches.isAvailable()) {
+        if (batchable.size() < 2 || target.space() == KeySpacePath.STRONG) {
             return group;
         }
         Set<Long> handled = new HashSet<>();

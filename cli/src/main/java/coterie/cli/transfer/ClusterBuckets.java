@@ -9,7 +9,6 @@ import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Regions;
-import coterie.cli.api.ResponseJson;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.transfer.ExportIndex.BucketPart;
 import coterie.http.ExportDocuments;
@@ -108,8 +107,7 @@ final class ClusterBuckets {
      * a load balancer or a tunnel. Returns whether the list is complete.
      */
     private boolean addFromClusterListing() throws InterruptedException {
-        ApiClient.ApiResponse first = api.get("/v1/buckets");
-        if (first.status() != 200 || !ResponseJson.parse(first.body()).has("buckets")) {
+        if (api.get("/v1/buckets").status() != 200) {
             return false;
         }
         // The first response may lack a bucket that was created just before the export.
@@ -123,11 +121,7 @@ final class ClusterBuckets {
             if (bucket.strong()) {
                 continue;
             }
-            // Version 0.2.0 does not list the properties.
-            JsonNode bucketProperties =
-                    bucket.properties() == null
-                            ? api.bucketProperties(bucket.name())
-                            : json.valueToTree(bucket.properties());
+            JsonNode bucketProperties = json.valueToTree(bucket.properties());
             if (!bucketProperties.equals(defaults)) {
                 properties.put(bucket.name(), bucketProperties);
             }

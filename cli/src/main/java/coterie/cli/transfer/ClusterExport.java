@@ -94,12 +94,7 @@ final class ClusterExport {
             // cluster that does not use them.
             return api.hasStrongKeys() ? new DynamoClient(api).tableNames() : List.of();
         } catch (ProblemException e) {
-            // An older node lacks the route. Until the upgrade is final, there are no tables.
-            if (!e.hasCode("not-found")
-                    && !e.hasCode("method-not-allowed")
-                    && !e.isUpgradePending()) {
-                omissions.add(Omissions.Kind.UNLISTED_TABLES, String.valueOf(e.getMessage()));
-            }
+            omissions.add(Omissions.Kind.UNLISTED_TABLES, String.valueOf(e.getMessage()));
             return List.of();
         }
     }

@@ -134,12 +134,8 @@ public final class ExportCommand implements Subcommand {
 
     private long printOrdinaryKeys(ApiClient api) {
         ApiClient reader = readerOfOrdinaryKeys(api);
-        KeySpacePath space = KeySpacePath.ORDINARY;
         try {
-            return print(
-                    reader,
-                    space,
-                    readQuorum.quorumForListing(api, space, pages.bucket(), timeout));
+            return print(reader, KeySpacePath.ORDINARY);
         } catch (ProblemException e) {
             throw e.hasCode("quorum-not-met") ? e.withSuffix(LOWER_R_ADVICE) : e;
         }
@@ -147,7 +143,7 @@ public final class ExportCommand implements Subcommand {
 
     private long printStrongKeys(ApiClient api) {
         try {
-            return print(api, KeySpacePath.STRONG, null);
+            return print(api, KeySpacePath.STRONG);
         } catch (ProblemException e) {
             if (allowsMissing && !pages.warning().missingRegions().isEmpty()) {
                 System.err.println(
@@ -159,7 +155,7 @@ public final class ExportCommand implements Subcommand {
     }
 
     /** Returns the number of lines. */
-    private long print(ApiClient reader, KeySpacePath space, @Nullable String r) {
+    private long print(ApiClient reader, KeySpacePath space) {
         AtomicLong listed = new AtomicLong();
         AtomicLong deleted = new AtomicLong();
         try (StandardOutput console = new StandardOutput()) {
@@ -167,7 +163,7 @@ public final class ExportCommand implements Subcommand {
                     reader,
                     space,
                     pages,
-                    r,
+                    readQuorum.r(),
                     readQuorum.r() == null,
                     this::onPartialRead,
                     timeout.headers(),

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * The index of a cluster's export directory, including the progress of the export.
  *
  * @param properties the properties of the buckets that have their own
- * @param tables the DynamoDB tables. Without any, versions before 0.5.0 can read the index
+ * @param tables the DynamoDB tables; the file omits the field if there are none
  * @param fencingFloor the source's fencing floor, which an import must exceed
  * @param strictByDefault whether a sloppy quorum among the properties was a choice
  * @param anonymousRoles what the source allowed without an access token, or null if unknown

@@ -6,7 +6,6 @@ import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.CoverageWarning;
-import coterie.cli.options.ExpiryOptions;
 import coterie.cli.records.ExportLine;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -220,13 +219,9 @@ public record ImportedLine(
                             value.expires() ? "Coterie-Expires" : "Coterie-TTL", value.expiry());
                 }
             }
-            ApiClient.ApiResponse response =
-                    client.request(content == null ? "DELETE" : "PUT", path, headers, content)
-                            .requireSuccess();
-            if (content != null && value.expires() && response.expires() == null) {
-                throw ExpiryOptions.expiryIgnoredError();
-            }
-            return response.context();
+            return client.request(content == null ? "DELETE" : "PUT", path, headers, content)
+                    .requireSuccess()
+                    .context();
         }
     }
 

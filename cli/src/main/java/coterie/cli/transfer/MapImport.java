@@ -185,11 +185,6 @@ public final class MapImport {
         // The bucket's ttl and last-write-wins must not apply to an imported map.
         String target = path + "?force=true";
         ApiClient.ApiResponse response = api.request("POST", target, headers, body);
-        if (response.status() == 400) {
-            // Version 0.3.0 rejects the force parameter.
-            target = path;
-            response = api.request("POST", target, headers, body);
-        }
         if (response.isProblem("too-many-siblings")) {
             // A nearly full map has no capacity for request ids.
             headers.remove(REQUEST_ID);

@@ -3,7 +3,6 @@ package coterie.cli.transfer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
-import coterie.cli.api.ProblemException;
 import coterie.dynamodb.table.Table;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,17 +41,9 @@ public record TableDefinition(
                 .forEach(tag -> tags.set(tag.path("Key").asText(), tag.path("Value")));
         SortedMap<String, JsonNode> options = new TreeMap<>();
         description.optional(ENCRYPTION).ifPresent(option -> options.put(ENCRYPTION, option));
-        try {
-            JsonNode recovery =
-                    client.call("DescribeContinuousBackups", request).findPath(RECOVERY);
-            if (recovery.path("PointInTimeRecoveryStatus").asText().equals("ENABLED")) {
-                options.put(RECOVERY, recovery);
-            }
-        } catch (ProblemException e) {
-            // An older node lacks the operation, and so has no such option.
-            if (!e.isNonRetryable()) {
-                throw e;
-            }
+        JsonNode recovery = client.call("DescribeContinuousBackups", request).findPath(RECOVERY);
+        if (recovery.path("PointInTimeRecoveryStatus").asText().equals("ENABLED")) {
+            options.put(RECOVERY, recovery);
         }
         return new TableDefinition(
                 description, timeToLive.path("AttributeName").textValue(), tags, options);

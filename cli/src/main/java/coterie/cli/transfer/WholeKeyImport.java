@@ -63,7 +63,7 @@ public final class WholeKeyImport {
     }
 
     /**
-     * Whether the cluster and the caller's roles allow these writes.
+     * Whether the caller's roles allow these writes.
      *
      * @param obstacle why there is no other way, which is thrown instead of returning false
      */
@@ -75,13 +75,12 @@ public final class WholeKeyImport {
         }
         if (!known && obstacle != null) {
             throw new ProblemException(
-                    "%s; such a key needs the role admin:%s, and a final upgrade to 0.5"
-                            .formatted(obstacle, target.bucket()));
+                    "%s; such a key needs the role admin:%s".formatted(obstacle, target.bucket()));
         }
         return known;
     }
 
-    /** An empty body stores nothing, and is rejected only after the role and the version. */
+    /** An empty body stores nothing, and is rejected only after the role is checked. */
     private static boolean probe(ImportedLine.Target target) {
         ApiClient.ApiResponse response =
                 target.client()
@@ -91,9 +90,7 @@ public final class WholeKeyImport {
                                 Map.of(),
                                 new byte[0]);
         ProblemException problem = ProblemException.of(response);
-        if (problem.hasCode("forbidden")
-                || problem.isMissingRoute()
-                || problem.isUpgradePending()) {
+        if (problem.hasCode("forbidden")) {
             return false;
         }
         if (!problem.hasCode("bad-request")) {

@@ -17,28 +17,12 @@ class ApiResponseTest {
                     true  | {"bucket":"b","key":"k%25","detail":"reworded"}
                     false | {"bucket":"c","key":"k%25"}
                     false | {"bucket":"b","key":"other","detail":"'b/k%25'"}
-                    true  | {"detail":"there is no value under 'b/k%25'"}
                     false | {"detail":"there is no value under 'b/other'"}
                     false | <html>Not Found</html>
                     """)
-    void anAbsentKeyIsRecognizedByFieldsOrByAnOldNodesDetail(boolean expected, String body) {
+    void anAbsentKeyIsRecognizedByItsFields(boolean expected, String body) {
         assertThat(response(404, body).isNotFoundFor(Key.of("b", "k%".getBytes(UTF_8))))
                 .isEqualTo(expected);
-    }
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
-                    true  | "message":"reworded","upgradePending":true
-                    true  | "message":"the DynamoDB API is available once the upgrade is final"
-                    false | "message":"the node is overloaded"
-                    """)
-    void aPendingUpgradeIsRecognizedByItsFieldOrByAnOldNodesMessage(
-            boolean expected, String fields) {
-        String body = "{\"__type\":\"InternalServerError\"," + fields + "}";
-        assertThat(ProblemException.of(response(500, body)).isUpgradePending()).isEqualTo(expected);
     }
 
     private static ApiClient.ApiResponse response(int status, String body) {

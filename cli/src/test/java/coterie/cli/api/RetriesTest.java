@@ -53,7 +53,6 @@ class RetriesTest {
     @Test
     void failuresThatWaitingCannotFixAreFinal() {
         assertThat(attemptsOf("PUT", problem(400, ""))).isOne();
-        assertThat(attemptsOf("PUT", problem(503, ",\"upgradePending\":true"))).isOne();
         assertThat(attemptsOf("GET", problem(503, ",\"replicas\":{\"n1\":\"data-lost\"}"))).isOne();
     }
 

@@ -39,7 +39,6 @@ class ClusterSnapshotTest {
 
     private final Map<String, Reply> replies = new ConcurrentHashMap<>();
 
-    /** n3 then acts like a node before 0.9.0. */
     private volatile boolean cutsDownloads;
 
     private record Reply(int status, String body) {
@@ -75,9 +74,7 @@ class ClusterSnapshotTest {
         if (request.endsWith("GET") && path.endsWith("/failure")) {
             request = member + " failure";
         } else if (request.endsWith("GET") && cutsDownloads) {
-            if (!member.equals("n3")) {
-                exchange.getResponseHeaders().set(BackupRoutes.ID_HEADER, "id");
-            }
+            exchange.getResponseHeaders().set(BackupRoutes.ID_HEADER, "id");
             exchange.sendResponseHeaders(200, 100);
             exchange.getResponseBody().write('P');
             exchange.getResponseBody().flush();
@@ -141,6 +138,7 @@ class ClusterSnapshotTest {
         cutsDownloads = true;
         replies.put("n1 failure", new Reply(200, "{\"id\":\"id\",\"reason\":\"its cause\"}"));
         replies.put("n2 failure", new Reply(404, "{}"));
+        replies.put("n3 failure", new Reply(503, "{}"));
 
         try (ClusterSnapshot snapshot =
                 new ClusterSnapshot(members, EPOCH, Map.of(BackupRoutes.PREFER_HEADER, "true"))) {
@@ -148,7 +146,7 @@ class ClusterSnapshotTest {
             assertThatThrownBy(() -> snapshot.download(directory))
                     .isInstanceOf(FailedAttemptException.class)
                     .hasMessageMatching(
-                            "n1: .*its cause; n2: .*knows no cause.*; n3: .*Before 0.9.0.*");
+                            "n1: .*its cause; n2: .*knows no cause.*; n3: .*now responds with http-503.*");
         }
         assertThat(requests)
                 .contains("n1 prepare preferred", "n2 prepare preferred", "n3 prepare preferred");

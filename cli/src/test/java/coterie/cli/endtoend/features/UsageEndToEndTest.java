@@ -238,7 +238,7 @@ class UsageEndToEndTest {
 
         cluster.kill(2);
 
-        assertThat(top("ops").err()).contains("not reporting, because they are down or older: n3");
+        assertThat(top("ops").err()).contains("not reporting, because they are down: n3");
     }
 
     private static void assertTotalsAreExact() {
