@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The contents of {@code backup.json}, which is stored last and thereby completes a backup. The
@@ -22,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * @param missingMembers the members that did not take part
  * @param buckets the properties of the buckets that have their own, as in {@code export.json}
  * @param tables the DynamoDB tables, by name
- * @param safeguards null in a backup of 0.4.0
  * @param gaps descriptions of the data that the backup may lack; empty if it is complete
  * @param strictByDefault whether a sloppy quorum among the buckets was a choice
  */
@@ -35,48 +33,19 @@ record BackupManifest(
         SortedMap<String, JsonNode> buckets,
         SortedMap<String, TableDefinition> tables,
         List<StoredFile> files,
-        @Nullable Safeguards safeguards,
+        Safeguards safeguards,
         List<String> gaps,
         boolean strictByDefault) {
 
     static final String NAME = "backup.json";
-    static final int FORMAT = 1;
-
-    /** Version 0.4.0 must reject such a backup, because it would ignore {@link #gaps}. */
-    static final int FORMAT_WITH_GAPS = 2;
-
-    BackupManifest(
-            int format,
-            String id,
-            String cluster,
-            String takenAt,
-            List<String> missingMembers,
-            SortedMap<String, JsonNode> buckets,
-            SortedMap<String, TableDefinition> tables,
-            List<StoredFile> files) {
-        this(
-                format,
-                id,
-                cluster,
-                takenAt,
-                missingMembers,
-                buckets,
-                tables,
-                files,
-                null,
-                List.of(),
-                false);
-    }
+    static final int FORMAT = 2;
 
     /**
      * What protects the data from callers without a role, and from former holders of locks.
      *
-     * @param rootToken whether the backup was taken with a root token; false before 0.10
+     * @param rootToken whether the backup was taken with a root token
      */
     record Safeguards(List<Token> tokens, long fencingFloor, boolean rootToken) {
-        Safeguards {
-            tokens = List.copyOf(tokens);
-        }
 
         static Safeguards of(ClusterMetadata metadata, boolean rootToken) {
             return new Safeguards(
@@ -103,21 +72,6 @@ record BackupManifest(
      */
     static BackupManifest read(BackupStore store) throws IOException {
         return ManifestJson.read(store);
-    }
-
-    BackupManifest withGaps(List<String> found) {
-        return new BackupManifest(
-                found.isEmpty() ? FORMAT : FORMAT_WITH_GAPS,
-                id,
-                cluster,
-                takenAt,
-                missingMembers,
-                buckets,
-                tables,
-                files,
-                safeguards,
-                found,
-                strictByDefault);
     }
 
     /** Returns the contents of {@link #NAME}. */

@@ -75,12 +75,12 @@ final class BackupWriter implements BackupReader.ItemVisitor {
             }
             BackupManifest manifest =
                     manifest(
-                                    id,
-                                    nodeBackups,
-                                    reader,
-                                    upload.finishFiles(),
-                                    List.of(modes).contains(Mode.ROOT_TOKEN))
-                            .withGaps(gaps.describe());
+                            id,
+                            nodeBackups,
+                            reader,
+                            upload.finishFiles(),
+                            gaps.describe(),
+                            List.of(modes).contains(Mode.ROOT_TOKEN));
             if (List.of(modes).contains(Mode.VERIFY)) {
                 verify(store, manifest.files());
             }
@@ -112,6 +112,7 @@ final class BackupWriter implements BackupReader.ItemVisitor {
             List<BackupFile> nodeBackups,
             BackupReader reader,
             List<StoredFile> files,
+            List<String> gaps,
             boolean hasRootToken) {
         SortedMap<String, TableDefinition> tables = new TreeMap<>();
         for (Table table : reader.tables()) {
@@ -133,7 +134,7 @@ final class BackupWriter implements BackupReader.ItemVisitor {
                 tables,
                 files,
                 BackupManifest.Safeguards.of(reader.metadata(), hasRootToken),
-                List.of(),
+                gaps,
                 reader.metadata().isStrictByDefault());
     }
 

@@ -12,8 +12,7 @@ import java.util.Map;
 record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
 
     private List<BackupManifest.Token> tokens() {
-        BackupManifest.Safeguards safeguards = manifest.safeguards();
-        return safeguards == null ? List.of() : safeguards.tokens();
+        return manifest.safeguards().tokens();
     }
 
     void run(RestoreSelection selection, ClusterRestore.Options options)
@@ -27,15 +26,16 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
             } else if (!options.allowsOpen()) {
                 requireProtection(selection, "only access tokens were restored");
             }
-            raiseFencingFloor();
+            cluster.setup()
+                    .raiseFencingFloor(
+                            manifest.safeguards().fencingFloor(),
+                            Instant.parse(manifest.takenAt()).toEpochMilli());
         }
     }
 
     /** Fails if anybody could read data that needed an access token in the backup's cluster. */
     void requireProtection(RestoreSelection selection, String outcome) {
-        BackupManifest.Safeguards safeguards = manifest.safeguards();
-        if (safeguards == null
-                || (tokens().isEmpty() && !safeguards.rootToken())
+        if ((tokens().isEmpty() && !manifest.safeguards().rootToken())
                 || cluster.id().equals(manifest.cluster())) {
             return;
         }
@@ -99,14 +99,6 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
         } else if (!tokens().isEmpty()) {
             warn(missing);
         }
-    }
-
-    private void raiseFencingFloor() throws InterruptedException {
-        BackupManifest.Safeguards safeguards = manifest.safeguards();
-        cluster.setup()
-                .raiseFencingFloor(
-                        safeguards == null ? 0 : safeguards.fencingFloor(),
-                        Instant.parse(manifest.takenAt()).toEpochMilli());
     }
 
     private static void warn(String text) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
+import coterie.cli.migration.OlderValues;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.CoverageWarning;
 import coterie.cli.records.ExportLine;
@@ -280,7 +281,7 @@ public record ImportedLine(
                         ? new ImportedLine(
                                 lineNumber,
                                 key,
-                                siblings.stream().map(MapImport::plainUnlessValid).toList(),
+                                siblings.stream().map(OlderValues::normalise).toList(),
                                 false)
                         : this;
         try {

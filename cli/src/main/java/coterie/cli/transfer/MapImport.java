@@ -64,14 +64,6 @@ public final class MapImport {
         return json != null && MapDocument.isValid(json);
     }
 
-    /** Backups of 0.4.0 do not mark the plain values that have the content type of a map. */
-    static ExportLine.ImportValue plainUnlessValid(ExportLine.ImportValue value) {
-        return isMap(value) && !isValid(value)
-                ? new ExportLine.ImportValue(
-                        value.contentType(), value.bytes(), value.writtenAt(), value.expiry(), true)
-                : value;
-    }
-
     /**
      * @throws ProblemException if the value is not a valid map
      */

@@ -1,5 +1,7 @@
 package coterie.cli.transfer;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record TableDefinition(
         JsonNode description,
-        @Nullable String timeToLiveAttribute,
+        @JsonSetter(nulls = Nulls.SET) @Nullable String timeToLiveAttribute,
         JsonNode tags,
         SortedMap<String, JsonNode> options) {
 

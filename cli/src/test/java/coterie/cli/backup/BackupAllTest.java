@@ -192,10 +192,6 @@ class BackupAllTest {
         try (EmbeddedCluster target =
                 new EmbeddedCluster(data.resolve("target"), 1, new SettingSources())
                         .awaitClusterId()) {
-            assertThat(Path.of(locationOf(saved), "backup.json"))
-                    .content()
-                    .as("a format that 0.4.0 rejects")
-                    .contains("\"format\" : 2");
             CliResult restored =
                     target.run(0, "restore-all", locationOf(saved), "--work", data.resolve("work"));
             assertThat(restored.status()).isEqualTo(1);

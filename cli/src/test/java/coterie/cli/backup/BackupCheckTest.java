@@ -12,6 +12,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.core.JsonPointer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.cli.testkit.CliResult;
 import java.io.IOException;
@@ -178,6 +181,31 @@ class BackupCheckTest {
         assertThat(failure()).contains(manifest + " has format 3", "use a newer version");
         Files.delete(manifest);
         assertThat(failure()).contains(manifest + " is missing");
+    }
+
+    @Test
+    void aManifestWithANullInsteadOfARequiredValueIsRejected() throws IOException {
+        String intact =
+                Files.readString(manifest).split(",\\s+\"sha256\" : \"\\w+\"\\s+}\\s*\\z", 2)[0];
+        for (String pointer :
+                List.of(
+                        "/id",
+                        "/buckets",
+                        "/buckets/unused",
+                        "/tables/orders",
+                        "/tables/orders/options",
+                        "/files/0/kind",
+                        "/files/0/bytes")) {
+            JsonPointer field = JsonPointer.compile(pointer);
+            JsonNode tree = new JsonMapper().readTree(intact + "}");
+            tree.withObject(field.head()).putNull(field.last().getMatchingProperty());
+            Files.write(
+                    manifest,
+                    ManifestJson.withTrailer(
+                            tree.toString().replaceFirst("}$", "").getBytes(UTF_8)));
+
+            assertThat(failure()).as(pointer).contains("is not the manifest of a backup");
+        }
     }
 
     @Test

@@ -109,11 +109,14 @@ class BackupSeriesTest {
                             case OTHER_CLUSTER -> name.replace("abcdef", "ffffff");
                             default -> name;
                         });
-        BackupManifest manifest = new HandMadeBackup(directory).manifest();
+        HandMadeBackup backup = new HandMadeBackup(directory);
+        if (entry == Entry.INCOMPLETE) {
+            backup.gaps.add("a gap");
+        }
+        BackupManifest manifest = backup.manifest();
         Path files = Files.createDirectories(directory.resolve(manifest.id()));
         Path json = Files.write(directory.resolve(BackupManifest.NAME), manifest.toJson());
         switch (entry) {
-            case INCOMPLETE -> Files.write(json, manifest.withGaps(List.of("a gap")).toJson());
             case UNFINISHED -> Files.delete(json);
             case CORRUPT -> Files.writeString(json, "{");
             case LINK -> Files.createSymbolicLink(root.resolve(name), directory);

@@ -34,6 +34,7 @@ final class HandMadeBackup {
 
     final List<StoredFile> files = new ArrayList<>();
     final List<String> missingMembers = new ArrayList<>();
+    final List<String> gaps = new ArrayList<>();
 
     private final Path directory;
     private final String id = UUID.randomUUID().toString();
@@ -117,14 +118,17 @@ final class HandMadeBackup {
 
     BackupManifest manifest() {
         return new BackupManifest(
-                BackupManifest.FORMAT,
+                1,
                 id,
                 "0123456789abcdef",
                 "2026-01-05T00:00:00Z",
                 missingMembers,
                 buckets,
                 tables,
-                files);
+                files,
+                new BackupManifest.Safeguards(List.of(), 0, false),
+                gaps,
+                false);
     }
 
     /** Writes the manifest, and returns the backup's location. */
