@@ -13,13 +13,14 @@ import coterie.cli.admin.TokenCommand;
 import coterie.cli.admin.UpgradeCommand;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.backup.BackupAllCommand;
 import coterie.cli.backup.RestoreAllCommand;
 import coterie.cli.command.BuildVersion;
 import coterie.cli.command.ExitStatus;
 import coterie.cli.command.Subcommand;
 import coterie.cli.command.ToolCommands;
+import coterie.cli.command.UsageException;
 import coterie.cli.data.BatchCommand;
 import coterie.cli.data.BucketCommand;
 import coterie.cli.data.BucketsCommand;
@@ -242,7 +243,7 @@ public final class Main implements Runnable {
         // so picocli must not expand that as a file of arguments.
         commands.setExpandAtFiles(false);
         commands.registerConverter(Path.class, Main::localPath);
-        commands.setParameterExceptionHandler(Main::onUsageError);
+        commands.setParameterExceptionHandler((e, _) -> onUsageError(e));
         commands.setExecutionExceptionHandler(Main::onFailure);
         return commands;
     }
@@ -315,7 +316,7 @@ public final class Main implements Runnable {
         return message -> commandLine.getErr().println(InvisibleCharacters.reveal(message));
     }
 
-    private static int onUsageError(ParameterException e, String[] args) {
+    private static int onUsageError(ParameterException e) {
         CommandLine commandLine = e.getCommandLine();
         Consumer<String> err = errorPrinter(commandLine);
         String unknown =
@@ -366,12 +367,13 @@ public final class Main implements Runnable {
 
     private static int onFailure(Exception e, CommandLine commandLine, ParseResult parsed)
             throws Exception {
+        if (e instanceof UsageException) {
+            return onUsageError(new ParameterException(commandLine, e.getMessage(), e));
+        }
         Logging.flush();
         Consumer<String> err = errorPrinter(commandLine);
         switch (e) {
-            case ProblemException problem -> err.accept(String.valueOf(problem.getMessage()));
-            case UnreachableException unreachable ->
-                    err.accept("unreachable: " + unreachable.getMessage());
+            case RequestException failure -> err.accept(failure.describe());
             case StartException start -> err.accept("coterie: " + start.getMessage());
             case FileSystemException file ->
                     err.accept("coterie: " + file.getFile() + ": " + FileProblem.reason(file));

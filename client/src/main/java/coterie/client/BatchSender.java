@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Batch.Item;
 import coterie.client.Batch.Result;
 import coterie.client.RequestDispatcher.Mode;
+import coterie.client.internal.AttemptTag;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -3,6 +3,7 @@ package coterie.client;
 import static coterie.client.RetryPauses.min;
 
 import coterie.client.RequestDispatcher.Mode;
+import coterie.client.internal.AttemptTag;
 import coterie.client.internal.FailureText;
 import java.io.IOException;
 import java.io.InputStream;

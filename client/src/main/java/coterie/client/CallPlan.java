@@ -1,6 +1,7 @@
 package coterie.client;
 
 import coterie.client.RequestDispatcher.Mode;
+import coterie.client.internal.AttemptTag;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -2,6 +2,7 @@ package coterie.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Routing.OtherRegions;
+import coterie.client.internal.AttemptTag;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

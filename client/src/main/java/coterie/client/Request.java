@@ -2,6 +2,7 @@ package coterie.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.client.internal.AttemptTag;
 import java.net.URLEncoder;
 import java.util.Map;
 import java.util.Objects;

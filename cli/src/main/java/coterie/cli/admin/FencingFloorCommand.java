@@ -1,7 +1,9 @@
 package coterie.cli.admin;
 
 import coterie.cli.api.ApiClient;
+import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.MemberClients;
+import coterie.cli.api.Polling;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -9,7 +11,6 @@ import coterie.cli.output.StandardOutput;
 import coterie.http.document.ClusterDocument.Member;
 import coterie.http.edge.Json;
 import coterie.replication.strong.lock.FencingFloor;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import picocli.CommandLine.Command;
@@ -26,10 +27,6 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 public final class FencingFloorCommand implements Subcommand {
 
-    private static final String PATH = "/v1/cluster/fencing-floor";
-    private static final Duration POLL_PAUSE = Duration.ofMillis(100);
-    private static final int MAX_POLLS = 100;
-
     @Mixin private final ClientOptions client = new ClientOptions();
 
     @Option(
@@ -40,13 +37,17 @@ public final class FencingFloorCommand implements Subcommand {
     private boolean raises;
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
         ApiClient api = client.client();
         MemberClients members = client.memberClients(api);
-        long floor = floorAt(api);
+        long floor = ClusterSetup.fencingFloorOf(api);
         if (raises) {
             floor = FencingFloor.after(floor, System.currentTimeMillis());
-            api.request("POST", PATH, Map.of(), Json.bytes(Map.of("floor", floor)))
+            api.request(
+                            "POST",
+                            ClusterSetup.FLOOR_PATH,
+                            Map.of(),
+                            Json.bytes(Map.of("floor", floor)))
                     .requireSuccess();
             for (Member member : api.status().members()) {
                 awaitFloor(members, member, floor);
@@ -58,24 +59,16 @@ public final class FencingFloorCommand implements Subcommand {
         return 0;
     }
 
-    private static void awaitFloor(MemberClients members, Member member, long floor)
-            throws InterruptedException {
+    private static void awaitFloor(MemberClients members, Member member, long floor) {
         if (member.reachable()) {
             ApiClient node =
                     members.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));
-            for (int poll = 0; poll < MAX_POLLS; poll++) {
-                if (floorAt(node) >= floor) {
-                    return;
-                }
-                Thread.sleep(POLL_PAUSE);
+            if (Polling.until(Polling.LIMIT, () -> ClusterSetup.fencingFloorOf(node) >= floor)) {
+                return;
             }
         }
         throw new ProblemException(
                 "partial: the floor is now %s, but %s has not confirmed it"
                         .formatted(floor, member.id()));
-    }
-
-    private static long floorAt(ApiClient node) {
-        return node.getJson(PATH).path("floor").asLong();
     }
 }

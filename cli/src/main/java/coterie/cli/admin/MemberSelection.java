@@ -2,22 +2,16 @@ package coterie.cli.admin;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
+import coterie.cli.command.UsageException;
 import coterie.http.document.ClusterDocument;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The members that a ring change applies to: those that are named, or a whole region. */
 final class MemberSelection {
-
-    @Spec(Spec.Target.MIXEE)
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Parameters(
             arity = "0..*",
@@ -34,8 +28,7 @@ final class MemberSelection {
     /** Returns the ids, separated by commas. */
     String resolve(ApiClient api) {
         if (ids.isEmpty() == (region == null)) {
-            throw new ParameterException(
-                    command.commandLine(), "give either the ID of each member, or --region");
+            throw new UsageException("give either the ID of each member, or --region");
         }
         if (region == null) {
             return String.join(",", ids);

@@ -3,7 +3,7 @@ package coterie.cli.admin;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.options.ClientOptions;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,13 +41,11 @@ interface MemberTask {
             String id = member.getKey();
             try {
                 task.run(id, clients.connect(id, member.getValue()));
-            } catch (ProblemException | UnreachableException e) {
-                if (e instanceof ProblemException problem && problem.isAccessDenied()) {
+            } catch (RequestException e) {
+                if (e.isAccessDenied()) {
                     throw e;
                 }
-                System.err.println(
-                        (e instanceof UnreachableException ? "unreachable: " : "")
-                                + e.getMessage());
+                System.err.println(e.describe());
                 failed.add(id);
             }
         }

@@ -1,6 +1,5 @@
 package coterie.cli.admin;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.ApiClient;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -8,7 +7,7 @@ import coterie.cli.options.KeyParameters;
 import coterie.cli.output.PlanText;
 import coterie.cli.output.StandardOutput;
 import coterie.http.document.PlanDocument;
-import java.io.IOException;
+import coterie.http.edge.Json;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +65,7 @@ public abstract class RingChangeCommand implements Subcommand {
     }
 
     @Override
-    public final Integer call() throws IOException {
+    public final Integer call() {
         ApiClient api = client.client();
         ApiClient.ApiResponse response = send(api, changeRequest(api));
         PlanDocument plan = response.as(PlanDocument.class);
@@ -81,7 +80,7 @@ public abstract class RingChangeCommand implements Subcommand {
         return wait && !dryRun ? new RingChangeWatcher(api, plan).awaitEnd() : 0;
     }
 
-    private ApiClient.ApiResponse send(ApiClient api, ChangeRequest change) throws IOException {
+    private ApiClient.ApiResponse send(ApiClient api, ChangeRequest change) {
         StringBuilder target = new StringBuilder(change.path());
         target.append("?dryRun=").append(dryRun);
         change.overrides().forEach(name -> target.append("&").append(name).append("=true"));
@@ -93,10 +92,7 @@ public abstract class RingChangeCommand implements Subcommand {
         if (timeoutMs != null) {
             headers.put("Coterie-Timeout-Ms", timeoutMs);
         }
-        byte[] body =
-                change.body().isEmpty()
-                        ? new byte[0]
-                        : new JsonMapper().writeValueAsBytes(change.body());
+        byte[] body = change.body().isEmpty() ? new byte[0] : Json.bytes(change.body());
         return api.request(change.method(), target.toString(), headers, body);
     }
 }

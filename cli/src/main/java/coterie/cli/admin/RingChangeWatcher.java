@@ -2,7 +2,7 @@ package coterie.cli.admin;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.output.PlanText;
 import coterie.cli.output.ProgressText;
 import coterie.cli.output.StandardOutput;
@@ -135,11 +135,9 @@ public final class RingChangeWatcher {
                         updateNodes(node, cluster);
                         return cluster;
                     }
-                } catch (UnreachableException | ProblemException e) {
-                    if (e instanceof ProblemException problem
-                            && problem.isAccessDenied()
-                            && node.equals(initialNode)) {
-                        throw problem.withSuffix(STATUS_ADVICE);
+                } catch (RequestException e) {
+                    if (e.isAccessDenied() && node.equals(initialNode)) {
+                        throw e.withSuffix(STATUS_ADVICE);
                     }
                     lastError = String.valueOf(e.getMessage());
                 }
@@ -202,7 +200,7 @@ public final class RingChangeWatcher {
                                 + lost.describe()
                                 + "; see 'coterie accept-loss --help'");
             }
-        } catch (UnreachableException | ProblemException _) {
+        } catch (RequestException _) {
             // The member is down, and 'status' has the same information.
         }
     }

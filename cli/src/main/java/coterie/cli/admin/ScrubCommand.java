@@ -2,7 +2,7 @@ package coterie.cli.admin;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.command.DurationConverter;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -106,7 +106,7 @@ public final class ScrubCommand implements Subcommand {
                 status = node.get(PATH).as(ScrubStatus.class);
             }
             return status;
-        } catch (UnreachableException | ProblemException e) {
+        } catch (RequestException e) {
             rethrowClientError(e);
             return null;
         }
@@ -154,14 +154,14 @@ public final class ScrubCommand implements Subcommand {
     private static @Nullable NodeDocument fetch(ApiClient node) {
         try {
             return node.get("/v1/node").as(NodeDocument.class);
-        } catch (UnreachableException | ProblemException e) {
+        } catch (RequestException e) {
             rethrowClientError(e);
             return null;
         }
     }
 
-    private static void rethrowClientError(RuntimeException e) {
-        if (e instanceof ProblemException problem && problem.isClientError()) {
+    private static void rethrowClientError(RequestException e) {
+        if (e.isClientError()) {
             throw e;
         }
     }

@@ -1,16 +1,14 @@
 package coterie.cli.admin;
 
 import coterie.cli.api.ApiClient;
+import coterie.cli.command.UsageException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "set",
@@ -18,10 +16,6 @@ import picocli.CommandLine.Spec;
         footer = "coterie set n2 --weight 2 --dry-run",
         mixinStandardHelpOptions = true)
 public final class SetCommand extends MemberChangeCommand {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final MemberSelection members = new MemberSelection();
 
@@ -42,8 +36,7 @@ public final class SetCommand extends MemberChangeCommand {
     @Override
     ChangeRequest changeRequest(ApiClient api) {
         if (weight == null && zone == null) {
-            throw new ParameterException(
-                    command.commandLine(), "nothing to change: give --weight, --zone, or both");
+            throw new UsageException("nothing to change: give --weight, --zone, or both");
         }
         Map<String, Object> body = new LinkedHashMap<>();
         if (weight != null) {

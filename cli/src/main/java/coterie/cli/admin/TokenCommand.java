@@ -1,9 +1,7 @@
 package coterie.cli.admin;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.DocumentCommand;
@@ -12,7 +10,7 @@ import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
 import coterie.http.document.TokensDocument;
 import coterie.http.document.TokensDocument.Holder;
-import java.io.IOException;
+import coterie.http.edge.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -74,10 +72,8 @@ public final class TokenCommand {
         private boolean certificate;
 
         @Override
-        public Integer call() throws IOException {
-            byte[] body =
-                    new JsonMapper()
-                            .writeValueAsBytes(Map.of("roles", roles, "certificate", certificate));
+        public Integer call() {
+            byte[] body = Json.bytes(Map.of("roles", roles, "certificate", certificate));
             Holder created =
                     client.client().request("PUT", path(name), Map.of(), body).as(Holder.class);
             if (created.token() != null) {
@@ -149,7 +145,7 @@ public final class TokenCommand {
             if (!keepsPrevious) {
                 try {
                     revoke(api, path(name) + "/previous");
-                } catch (ProblemException | UnreachableException e) {
+                } catch (RequestException e) {
                     System.err.println(
                             "coterie: the previous tokens may still be valid; run 'token revoke "
                                     + name

@@ -48,6 +48,8 @@ public final class ApiClient {
     /** Makes a read without an R of its own overlap the bucket's writes. */
     public static final String OVERLAP_HEADER = "Coterie-Overlap";
 
+    public static final String REQUEST_ID_HEADER = "Coterie-Request-Id";
+
     public static final String BATCH_TARGET = "/v1/batch";
 
     /** Exceeds the longest timeout that a request may specify. */
@@ -157,39 +159,36 @@ public final class ApiClient {
     }
 
     public JsonNode getJson(String target) {
-        return ResponseJson.parse(get(target).requireSuccess().body());
+        return get(target).json();
     }
 
-    /**
-     * An HTTP response.
-     *
-     * @param context the {@code Coterie-Context} header, or null
-     * @param etag the {@code ETag} header, or null
-     * @param contentType the type of the body, or null
-     * @param expires the {@code Coterie-Expires} header, or null
-     */
+    /** An HTTP response whose body has arrived. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    public record ApiResponse(
-            int status,
-            @Nullable String context,
-            @Nullable String etag,
-            @Nullable String contentType,
-            @Nullable String expires,
-            byte[] body,
-            Function<String, @Nullable String> headers) {
-
-        public ApiResponse(
-                int status,
-                @Nullable String context,
-                @Nullable String etag,
-                @Nullable String contentType,
-                @Nullable String expires,
-                byte[] body) {
-            this(status, context, etag, contentType, expires, body, _ -> null);
-        }
+    public record ApiResponse(int status, byte[] body, Function<String, @Nullable String> headers) {
 
         public @Nullable String header(String name) {
             return headers.apply(name);
+        }
+
+        public @Nullable String context() {
+            return header("Coterie-Context");
+        }
+
+        public @Nullable String etag() {
+            return header("ETag");
+        }
+
+        public @Nullable String contentType() {
+            return header("Content-Type");
+        }
+
+        public @Nullable String expires() {
+            return header("Coterie-Expires");
+        }
+
+        /** The JSON of a successful response. */
+        public JsonNode json() {
+            return ResponseJson.parse(requireSuccess().body());
         }
 
         public boolean isPartial() {
@@ -307,7 +306,7 @@ public final class ApiClient {
             Function<Map<String, String>, T> send) {
         return retries == null
                 ? send.apply(headers)
-                : new ResentRequest(retries, method, target, headers).run(send);
+                : retries.resend(method, target, headers, send);
     }
 
     /**
@@ -402,14 +401,7 @@ public final class ApiClient {
 
     private static ApiResponse readResponse(Response response) {
         try {
-            return new ApiResponse(
-                    response.status(),
-                    response.header("Coterie-Context"),
-                    response.header("ETag"),
-                    response.header("Content-Type"),
-                    response.header("Coterie-Expires"),
-                    response.body(),
-                    response::header);
+            return new ApiResponse(response.status(), response.body(), response::header);
         } catch (CoterieException e) {
             throw new UnreachableException(e);
         }
@@ -532,9 +524,7 @@ public final class ApiClient {
 
     private JsonNode safetyOfMembers() {
         ApiResponse safety = get("/v1/cluster/safety");
-        return safety.status() == 200
-                ? ResponseJson.parse(safety.body()).path("nodes")
-                : MissingNode.getInstance();
+        return safety.status() == 200 ? safety.json().path("nodes") : MissingNode.getInstance();
     }
 
     /** A bucket's properties. */
@@ -543,13 +533,13 @@ public final class ApiClient {
     }
 
     public JsonNode bucketProperties(String bucket, Map<String, String> headers) {
-        return ResponseJson.parse(getBucket(bucket, headers).body());
+        return getBucket(bucket, headers).json();
     }
 
     /** Whether the bucket's writes need all replicas, and none remain from an earlier {@code n}. */
     public boolean writesToAllReplicas(String bucket, Map<String, String> headers) {
         ApiResponse response = getBucket(bucket, headers);
-        JsonNode properties = ResponseJson.parse(response.body());
+        JsonNode properties = response.json();
         int n = properties.path("n").asInt();
         return response.header("Coterie-Earlier-N") == null
                 && quorumSize(properties.path("w"), n) >= n;
@@ -557,7 +547,7 @@ public final class ApiClient {
 
     private ApiResponse getBucket(String bucket, Map<String, String> headers) {
         String name = PercentEncoding.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
-        return request("GET", "/v1/buckets/" + name, headers, null).requireSuccess();
+        return request("GET", "/v1/buckets/" + name, headers, null);
     }
 
     public ApiResponse get(String target) {

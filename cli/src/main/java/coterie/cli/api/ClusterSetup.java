@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.document.ClusterDocument.Member;
 import coterie.http.edge.Json;
 import coterie.replication.strong.lock.FencingFloor;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -12,10 +11,8 @@ import java.util.function.Predicate;
 
 /** Changes the metadata of a cluster that is about to receive another cluster's data. */
 public record ClusterSetup(MemberClients clients, List<Member> members) {
-    private static final String FLOOR_PATH = "/v1/cluster/fencing-floor";
+    public static final String FLOOR_PATH = "/v1/cluster/fencing-floor";
     private static final Map<String, String> HEADERS = Map.of(ApiClient.TIMEOUT_HEADER, "30000");
-    private static final Duration POLL_PAUSE = Duration.ofMillis(100);
-    private static final int MAX_POLLS = 100;
 
     public static long fencingFloorOf(ApiClient node) {
         return node.getJson(FLOOR_PATH).path("floor").asLong();
@@ -26,8 +23,7 @@ public record ClusterSetup(MemberClients clients, List<Member> members) {
      *
      * @param copiedAtMillis when the source had this floor
      */
-    public void raiseFencingFloor(long sourceFloor, long copiedAtMillis)
-            throws InterruptedException {
+    public void raiseFencingFloor(long sourceFloor, long copiedAtMillis) {
         long floor = FencingFloor.at(System.currentTimeMillis(), sourceFloor, copiedAtMillis);
         try {
             var _ = post(FLOOR_PATH, Map.of("floor", floor));
@@ -43,30 +39,25 @@ public record ClusterSetup(MemberClients clients, List<Member> members) {
     }
 
     /** Retries for a while, because a new cluster needs a moment to make its version final. */
-    public JsonNode post(String path, Object body) throws InterruptedException {
-        for (int poll = 1; ; poll++) {
-            ApiClient.ApiResponse response =
-                    clients.anyNode().request("POST", path, HEADERS, Json.bytes(body));
-            if (!response.isProblem("not-ready") || poll == MAX_POLLS) {
-                return ResponseJson.parse(response.requireSuccess().body());
-            }
-            Thread.sleep(POLL_PAUSE);
-        }
+    public JsonNode post(String path, Object body) {
+        return Polling.until(
+                        Polling.LIMIT,
+                        () -> clients.anyNode().request("POST", path, HEADERS, Json.bytes(body)),
+                        response -> !response.isProblem("not-ready"))
+                .json();
     }
 
     /**
      * Waits a limited time until each member meets a condition. Skips those that cannot be reached
      * directly, as behind a load balancer.
      */
-    public void awaitOnEachMember(Predicate<ApiClient> condition) throws InterruptedException {
+    public void awaitOnEachMember(Predicate<ApiClient> condition) {
         for (Member member : members.stream().filter(Member::reachable).toList()) {
             try {
                 ApiClient node =
                         clients.connect(member.id(), Objects.requireNonNullElse(member.http(), ""));
-                for (int poll = 0; poll < MAX_POLLS && !condition.test(node); poll++) {
-                    Thread.sleep(POLL_PAUSE);
-                }
-            } catch (ProblemException | UnreachableException _) {
+                var _ = Polling.until(Polling.LIMIT, () -> condition.test(node));
+            } catch (RequestException _) {
                 // Anti-entropy repairs the few writes that such a member may get wrong.
             }
         }

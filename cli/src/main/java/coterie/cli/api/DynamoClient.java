@@ -26,7 +26,7 @@ public record DynamoClient(ApiClient api) {
                         "application/x-amz-json-1.0");
         ApiClient.ApiResponse response =
                 api.request("POST", "/", headers, json.toString().getBytes(UTF_8));
-        return ResponseJson.parse(response.requireSuccess().body());
+        return response.json();
     }
 
     public static ObjectNode object() {
@@ -37,7 +37,7 @@ public record DynamoClient(ApiClient api) {
     public boolean isKnownTable(String name) {
         try {
             return api.hasStrongKeys() && tableNames().contains(name);
-        } catch (ProblemException | UnreachableException _) {
+        } catch (RequestException _) {
             return false;
         }
     }

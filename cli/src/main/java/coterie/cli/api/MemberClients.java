@@ -2,7 +2,6 @@ package coterie.cli.api;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
@@ -19,8 +18,7 @@ public record MemberClients(ApiClient anyNode, List<ApiClient> urlClients) {
      */
     private static final int IDENTITY_CHECKS = 12;
 
-    private static final int MAX_CLUSTER_CHECKS = 10;
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration CLUSTER_ID_WAIT = Duration.ofSeconds(2);
 
     /**
      * Returns a client that reaches only this member.
@@ -37,7 +35,7 @@ public record MemberClients(ApiClient anyNode, List<ApiClient> urlClients) {
             } else if (idOf(announced).equals(id)) {
                 return announced;
             }
-        } catch (ProblemException | UnreachableException e) {
+        } catch (RequestException e) {
             failure = String.valueOf(e.getMessage());
         }
         for (ApiClient node : urlClients) {
@@ -54,7 +52,7 @@ public record MemberClients(ApiClient anyNode, List<ApiClient> urlClients) {
         try {
             return IntStream.range(0, IDENTITY_CHECKS).allMatch(_ -> idOf(node).equals(id))
                     && isSameCluster(node, anyNode);
-        } catch (ProblemException | UnreachableException _) {
+        } catch (RequestException _) {
             return false;
         }
     }
@@ -65,12 +63,6 @@ public record MemberClients(ApiClient anyNode, List<ApiClient> urlClients) {
 
     /** The members of a new cluster learn its id one after the other, so ids may differ briefly. */
     private static boolean isSameCluster(ApiClient first, ApiClient second) {
-        for (int check = 1; !first.clusterId().equals(second.clusterId()); check++) {
-            if (check == MAX_CLUSTER_CHECKS) {
-                return false;
-            }
-            LockSupport.parkNanos(PAUSE.toNanos());
-        }
-        return true;
+        return Polling.until(CLUSTER_ID_WAIT, () -> first.clusterId().equals(second.clusterId()));
     }
 }

@@ -12,14 +12,12 @@ import org.jspecify.annotations.Nullable;
  * Thrown when the cluster returns a problem document, or a command fails for a reason of its own.
  * The message is {@code CODE: detail}.
  */
-public final class ProblemException extends RuntimeException {
+public final class ProblemException extends RequestException {
 
     private static final long serialVersionUID = 1L;
 
-    private static final int OVERLOADED = 429;
     private static final int BAD_GATEWAY = 502;
 
-    private final int status;
     private final @Nullable String code;
     private final transient JsonNode document;
 
@@ -33,8 +31,7 @@ public final class ProblemException extends RuntimeException {
     }
 
     private ProblemException(String message, int status, @Nullable String code, JsonNode document) {
-        super(message);
-        this.status = status;
+        super(message, status);
         this.code = code;
         this.document = document;
     }
@@ -50,25 +47,15 @@ public final class ProblemException extends RuntimeException {
         return withSuffix(" (line " + line + ")");
     }
 
+    @Override
     public ProblemException withSuffix(String suffix) {
-        return new ProblemException(getMessage() + suffix, status, code, document);
+        return new ProblemException(getMessage() + suffix, status(), code, document);
     }
 
-    /**
-     * Whether the request itself is at fault, so that a retry is useless but other requests may
-     * succeed.
-     */
-    public boolean isNonRetryable() {
-        return status < 500 && status != OVERLOADED;
-    }
-
-    /** Whether waiting may help. It does not bring back lost data. */
+    /** Waiting does not bring back lost data. */
+    @Override
     public boolean isTransient() {
-        return !isNonRetryable() && !isDataLost();
-    }
-
-    public boolean isOverload() {
-        return status == OVERLOADED;
+        return super.isTransient() && !isDataLost();
     }
 
     public boolean isDataLost() {
@@ -93,17 +80,9 @@ public final class ProblemException extends RuntimeException {
                 .collect(Collectors.toSet());
     }
 
-    public boolean isAccessDenied() {
-        return status == 401 || status == 403;
-    }
-
-    public boolean isClientError() {
-        return status < 500;
-    }
-
     /** Whether the node, or a proxy in front of it, does not have the route. */
     public boolean isMissingRoute() {
-        return status == 404 || status == 405;
+        return status() == 404 || status() == 405;
     }
 
     /** Reports a successful response that cannot have come from a Coterie node. */
@@ -117,13 +96,15 @@ public final class ProblemException extends RuntimeException {
     }
 
     public static ProblemException of(ApiClient.ApiResponse response) {
-        int status = response.status();
+        return of(response.status(), ResponseJson.parseOrMissing(response.body()));
+    }
+
+    public static ProblemException of(int status, JsonNode document) {
         if (status > 300 && status < 400) {
             return new ProblemException(
                     "http-" + status + ": a proxy redirected the request; use its final URL",
                     BAD_GATEWAY);
         }
-        JsonNode document = ResponseJson.parseOrMissing(response.body());
         Optional<String> code = ProblemCodes.of(document);
         if (code.isPresent()) {
             return new ProblemException(

@@ -11,7 +11,7 @@ import java.io.IOException;
 public final class ResponseJson {
 
     /** An attribute's name may be longer than Jackson allows by default. */
-    private static final JsonMapper MAPPER =
+    public static final JsonMapper MAPPER =
             new JsonMapper(
                     JsonFactory.builder()
                             .streamReadConstraints(

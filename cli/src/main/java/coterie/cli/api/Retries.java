@@ -1,9 +1,14 @@
 package coterie.cli.api;
 
+import coterie.client.internal.AttemptTag;
 import coterie.replication.shard.Backoff;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * The pauses with which a restore or an import outlasts overload and the restart of a node. The
@@ -32,63 +37,99 @@ public final class Retries {
         this.backoff = backoff;
     }
 
+    /** Work that can be repeated. */
+    public interface Step<T, E extends Exception> {
+        T run() throws E;
+    }
+
     void onResponse() {
         hasReachedNode = true;
     }
 
-    boolean hasReachedNode() {
-        return hasReachedNode;
-    }
-
-    void onSuccess() {
-        successes.incrementAndGet();
+    /**
+     * Sends one request until the cluster accepts it, so that it takes effect once.
+     *
+     * @param send gets the headers, with those that make a resend safe, and throws if it fails
+     */
+    <T> T resend(
+            String method,
+            String target,
+            Map<String, String> headers,
+            Function<Map<String, String>, T> send) {
+        boolean isBatch = target.equals(ApiClient.BATCH_TARGET);
+        // Without a request id, the increments of a map update would count twice.
+        boolean isRepeatable =
+                !method.equals("POST")
+                        || isBatch
+                        || headers.containsKey(ApiClient.REQUEST_ID_HEADER);
+        AttemptTag tag = new AttemptTag();
+        Map<String, String> named = new LinkedHashMap<>(headers);
+        Step<T, RuntimeException> attempt =
+                () -> {
+                    if (!method.equals("GET") && target.startsWith("/v1/strong")) {
+                        named.putIfAbsent(ApiClient.REQUEST_ID_HEADER, tag.headerValue());
+                    } else if (!method.equals("GET") && (isBatch || target.startsWith("/v1/kv/"))) {
+                        named.put(AttemptTag.HEADER, tag.headerValue());
+                    }
+                    return send.apply(named);
+                };
+        return run(
+                attempt,
+                "",
+                failure -> {
+                    if (failure.isOverload()) {
+                        return true;
+                    }
+                    tag.onUnknownOutcome();
+                    // A wrong URL or certificate is reported at once.
+                    return isRepeatable
+                            && (failure instanceof UnreachableException
+                                    ? hasReachedNode
+                                    : failure.isTransient());
+                });
     }
 
     /**
-     * Begins a step.
+     * Returns the step's first result, or throws its last failure.
      *
      * @param subject ends the message about each retry
      */
-    public Attempts start(String subject) {
-        return new Attempts(subject);
+    public <T, E extends Exception> T run(
+            Step<T, E> step, String subject, Predicate<RequestException> mayRetry) throws E {
+        long successesAtLastFailure = 0;
+        for (int attempt = 1; ; attempt++) {
+            try {
+                T result = step.run();
+                successes.incrementAndGet();
+                return result;
+            } catch (RequestException e) {
+                if (!mayRetry.test(e)) {
+                    throw e;
+                }
+                // A cluster that rejects some steps and completes others is only busy.
+                boolean isBusy = e.isOverload() && successes.get() > successesAtLastFailure;
+                successesAtLastFailure = successes.get();
+                if (hasGivenUp || (attempt >= MAX_ATTEMPTS && !isBusy)) {
+                    hasGivenUp = true;
+                    throw e;
+                }
+                pause(e, subject, attempt);
+            }
+        }
     }
 
-    /** The attempts of one step. */
-    public final class Attempts {
-
-        private final String subject;
-        private int failures;
-        private long successesAtLastFailure;
-
-        private Attempts(String subject) {
-            this.subject = subject;
+    /** An interrupt ends the step with its failure. */
+    private void pause(RequestException failure, String subject, int attempt) {
+        if (pausedSteps.getAndIncrement() == 0) {
+            System.err.println("retrying after " + failure.describe() + subject);
         }
-
-        /** Pauses and returns true, unless the step has no attempt left. */
-        public boolean awaitNext(RuntimeException failure) {
-            // A cluster that rejects some steps and completes others is only busy.
-            boolean isBusy =
-                    failure instanceof ProblemException problem
-                            && problem.isOverload()
-                            && successes.get() > successesAtLastFailure;
-            successesAtLastFailure = successes.get();
-            if (hasGivenUp || (++failures >= MAX_ATTEMPTS && !isBusy)) {
-                hasGivenUp = true;
-                return false;
-            }
-            if (pausedSteps.getAndIncrement() == 0) {
-                String code = failure instanceof UnreachableException ? "unreachable: " : "";
-                System.err.println("retrying after " + code + failure.getMessage() + subject);
-            }
-            try {
-                Thread.sleep(Duration.ofNanos(backoff.maxDelayNanos(failures - 1)));
-                return true;
-            } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-                return false;
-            } finally {
-                pausedSteps.decrementAndGet();
-            }
+        try {
+            Thread.sleep(Duration.ofNanos(backoff.maxDelayNanos(attempt - 1)));
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw failure;
+        } finally {
+            pausedSteps.decrementAndGet();
         }
     }
 }

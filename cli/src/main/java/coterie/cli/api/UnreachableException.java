@@ -5,12 +5,15 @@ import coterie.client.internal.FailureText;
 import coterie.security.CertificateExpiry;
 
 /** Thrown when no response is received from the node. */
-public final class UnreachableException extends RuntimeException {
+public final class UnreachableException extends RequestException {
 
     private static final long serialVersionUID = 1L;
 
+    private static final int SERVICE_UNAVAILABLE = 503;
+
     public UnreachableException(String message, Throwable cause) {
-        super(message, cause);
+        super(message, SERVICE_UNAVAILABLE);
+        initCause(cause);
     }
 
     UnreachableException(CoterieException cause) {
@@ -19,6 +22,16 @@ public final class UnreachableException extends RuntimeException {
                         + advice(cause.detail())
                         + (cause.mayHaveApplied() ? "; the request may still take effect" : ""),
                 cause);
+    }
+
+    @Override
+    public UnreachableException withSuffix(String suffix) {
+        return new UnreachableException(getMessage() + suffix, this);
+    }
+
+    @Override
+    public String describe() {
+        return "unreachable: " + getMessage();
     }
 
     /**

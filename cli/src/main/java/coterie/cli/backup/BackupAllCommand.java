@@ -5,6 +5,7 @@ import coterie.cli.api.ProblemException;
 import coterie.cli.backup.ClusterSnapshot.FailedAttemptException;
 import coterie.cli.command.DurationConverter;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.BackupOptions;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.PlanText;
@@ -25,11 +26,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "backup-all",
@@ -41,10 +39,6 @@ import picocli.CommandLine.Spec;
         footer = "coterie backup-all /backups/monday --url http://127.0.0.1:8101",
         mixinStandardHelpOptions = true)
 public final class BackupAllCommand implements Subcommand {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
     @Mixin private final BackupOptions options = new BackupOptions();
@@ -129,17 +123,13 @@ public final class BackupAllCommand implements Subcommand {
 
     private void requireValidOptions() {
         if (keepsNodeBackups && work == null) {
-            throw new ParameterException(
-                    command.commandLine(), "--keep-node-backups needs --work DIR");
+            throw new UsageException("--keep-node-backups needs --work DIR");
         }
         if (keepLast != null && keepLast < 1) {
-            throw new ParameterException(
-                    command.commandLine(),
-                    "--keep-last is " + keepLast + ", but must be at least 1");
+            throw new UsageException("--keep-last is " + keepLast + ", but must be at least 1");
         }
         if (keepLast != null && isList) {
-            throw new ParameterException(
-                    command.commandLine(), "--list cannot be combined with --keep-last");
+            throw new UsageException("--list cannot be combined with --keep-last");
         }
     }
 

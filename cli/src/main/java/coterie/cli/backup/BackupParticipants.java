@@ -3,6 +3,7 @@ package coterie.cli.backup;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.RequestException;
 import coterie.cli.api.UnreachableException;
 import coterie.http.document.ClusterDocument;
 import java.util.ArrayList;
@@ -119,7 +120,7 @@ record BackupParticipants(SortedMap<String, ApiClient> clients) {
             try {
                 client.request("POST", "/v1/node/backup/completed", Map.of(), null)
                         .requireSuccess();
-            } catch (ProblemException | UnreachableException e) {
+            } catch (RequestException e) {
                 System.err.println(
                         "coterie: warning: %s has not recorded the backup: %s"
                                 .formatted(member, e.getMessage()));

@@ -135,7 +135,7 @@ final class BucketRestore implements RestoreTarget {
         String after = "";
         while (true) {
             String target = space.path(entry.target()) + "?limit=100" + after;
-            JsonNode page = ResponseJson.parse(get(space, target).requireSuccess().body());
+            JsonNode page = get(space, target).json();
             for (JsonNode listed : page.path("keys")) {
                 byte[] key = PercentEncoding.decode(listed.asText());
                 api.requireProxyPreservesKeyPath(entry.target(), key);

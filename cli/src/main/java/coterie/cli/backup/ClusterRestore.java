@@ -1,8 +1,8 @@
 package coterie.cli.backup;
 
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.RequestException;
 import coterie.cli.api.Retries;
-import coterie.cli.api.UnreachableException;
 import coterie.cli.backup.BackupManifest.StoredFile;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.shard.Backoff;
@@ -44,12 +44,8 @@ final class ClusterRestore {
         static final Options DEFAULT = new Options(false, false, false);
     }
 
-    private interface Step<T> {
-        T run() throws IOException, InterruptedException;
-    }
-
     private interface Action {
-        void run() throws IOException, InterruptedException;
+        void run() throws IOException;
     }
 
     ClusterRestore(
@@ -149,7 +145,7 @@ final class ClusterRestore {
         }
     }
 
-    private void prepare(TargetCluster cluster) throws IOException, InterruptedException {
+    private void prepare(TargetCluster cluster) throws IOException {
         List<BucketRestore> withOwnN = new ArrayList<>();
         for (RestoreTarget target : pending.keySet()) {
             repeat(target.entry().title(), target::prepare);
@@ -208,14 +204,14 @@ final class ClusterRestore {
 
     /** Returns whether all lines were stored. */
     private boolean load(RestoreTarget target, StoredFile file, Path copy, Progress progress)
-            throws IOException, InterruptedException {
+            throws IOException {
         AtomicLong readBytes = new AtomicLong();
         LongConsumer onBytes =
                 bytes -> {
                     readBytes.addAndGet(bytes);
                     progress.add(bytes);
                 };
-        Step<Long> load =
+        Retries.Step<Long, IOException> load =
                 () -> {
                     // Another attempt starts at the beginning of the file.
                     onBytes.accept(-readBytes.get());
@@ -250,7 +246,7 @@ final class ClusterRestore {
         }
     }
 
-    private void repeat(String title, Action action) throws IOException, InterruptedException {
+    private void repeat(String title, Action action) throws IOException {
         var _ =
                 retry(
                         title,
@@ -261,23 +257,12 @@ final class ClusterRestore {
     }
 
     /** A restore may take hours, so it outlasts overload and the restart of a node. */
-    private <T> T retry(String title, Step<T> step) throws IOException, InterruptedException {
+    private <T> T retry(String title, Retries.Step<T, IOException> step) throws IOException {
         String subject = " (" + title + ")";
-        Retries.Attempts attempts = retries.start(subject);
-        while (true) {
-            try {
-                return step.run();
-            } catch (ProblemException e) {
-                if (e.isNonRetryable() || !attempts.awaitNext(e)) {
-                    throw e.withSuffix(subject + Retries.RESUME_ADVICE);
-                }
-
-            } catch (UnreachableException e) {
-                if (!attempts.awaitNext(e)) {
-                    throw new UnreachableException(
-                            e.getMessage() + subject + Retries.RESUME_ADVICE, e);
-                }
-            }
+        try {
+            return retries.run(step, subject, failure -> !failure.isNonRetryable());
+        } catch (RequestException e) {
+            throw e.withSuffix(subject + Retries.RESUME_ADVICE);
         }
     }
 }

@@ -2,6 +2,7 @@ package coterie.cli.backup;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.RequestException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.transfer.BackupDownload;
 import coterie.config.FileProblem;
@@ -187,7 +188,7 @@ final class ClusterSnapshot implements AutoCloseable {
                 Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
                 switch (cause) {
                     case ProblemException problem when problem.isAccessDenied() -> throw problem;
-                    case ProblemException _, UnreachableException _ ->
+                    case RequestException _ ->
                             failures.put(member.getKey(), String.valueOf(cause.getMessage()));
                     case RuntimeException other -> throw other;
                     default -> throw new CompletionException(cause);

@@ -5,6 +5,7 @@ import coterie.cli.api.ProblemException;
 import coterie.cli.api.Retries;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.ring.Key;
 import java.io.IOException;
@@ -15,11 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "restore-all",
@@ -32,10 +30,6 @@ import picocli.CommandLine.Spec;
         footer = "coterie restore-all /backups/monday --table orders --as orders-monday",
         mixinStandardHelpOptions = true)
 public final class RestoreAllCommand implements Subcommand {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -176,18 +170,16 @@ public final class RestoreAllCommand implements Subcommand {
 
     private void requireValidOptions() {
         if (work != null) {
-            StandardStream.rejectDashAsDirectory(command.commandLine(), work);
+            StandardStream.rejectDashAsDirectory(work);
         }
         if (newName == null) {
             return;
         }
         if (buckets.size() + tables.size() != 1) {
-            throw new ParameterException(
-                    command.commandLine(), "--as needs exactly one --bucket or --table");
+            throw new UsageException("--as needs exactly one --bucket or --table");
         }
         if (tables.isEmpty() ? !Key.isClientBucket(newName) : !newName.matches("[\\w.-]{3,255}")) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "--as '%s' is not a valid name for a %s"
                             .formatted(newName, tables.isEmpty() ? "bucket" : "table"));
         }

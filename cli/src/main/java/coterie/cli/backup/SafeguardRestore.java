@@ -15,8 +15,7 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
         return manifest.safeguards().tokens();
     }
 
-    void run(RestoreSelection selection, ClusterRestore.Options options)
-            throws InterruptedException {
+    void run(RestoreSelection selection, ClusterRestore.Options options) {
         if (options.restoresTokens()) {
             restoreTokens();
         }
@@ -68,7 +67,7 @@ record SafeguardRestore(TargetCluster cluster, BackupManifest manifest) {
                                         remedy + AnonymousAccess.CREATE_TOKEN)));
     }
 
-    private void restoreTokens() throws InterruptedException {
+    private void restoreTokens() {
         if (tokens().isEmpty()) {
             throw new ProblemException(
                     "not-restored: the backup has no access tokens; create them with 'token create',"

@@ -5,12 +5,12 @@ import coterie.cli.api.ClusterSetup;
 import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.MemberClients;
+import coterie.cli.api.Polling;
 import coterie.cli.api.ProblemException;
 import coterie.http.document.ClusterDocument;
 import coterie.http.document.ClusterDocument.Member;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -30,17 +30,13 @@ record TargetCluster(
     /** A restore saturates the cluster, and would rather wait than fail. */
     private static final String TIMEOUT_MILLIS = "30000";
 
-    private static final Duration POLL_PAUSE = Duration.ofMillis(100);
-    private static final int MAX_POLLS = 100;
-
-    static TargetCluster connect(MemberClients clients, boolean allowsMissingMembers)
-            throws InterruptedException {
-        ClusterDocument status = clients.anyNode().status();
+    static TargetCluster connect(MemberClients clients, boolean allowsMissingMembers) {
         // The saved progress is keyed by the id, which changes shortly after the first start.
-        for (int poll = 0; poll < MAX_POLLS && hasBootstrapId(status); poll++) {
-            Thread.sleep(POLL_PAUSE);
-            status = clients.anyNode().status();
-        }
+        ClusterDocument status =
+                Polling.until(
+                        Polling.LIMIT,
+                        clients.anyNode()::status,
+                        current -> !hasBootstrapId(current));
         List<Member> members =
                 status.members().stream().filter(member -> member.partitions() > 0).toList();
         List<String> missing =

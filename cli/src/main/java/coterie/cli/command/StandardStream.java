@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine;
-import picocli.CommandLine.ParameterException;
 
 /** The file name {@code -}, which means standard input or standard output. */
 public final class StandardStream {
@@ -55,14 +54,14 @@ public final class StandardStream {
                         .filter(value -> value.equals("-") || value.equals("@-"))
                         .count();
         if (readers > 1) {
-            throw new ParameterException(command, "only one argument can be - (standard input)");
+            throw new UsageException("only one argument can be - (standard input)");
         }
     }
 
-    public static void rejectDashAsDirectory(CommandLine command, Path directory) {
+    public static void rejectDashAsDirectory(Path directory) {
         if (directory.equals(DASH)) {
-            throw new ParameterException(
-                    command, "a directory cannot be -; write ./- for a directory of that name");
+            throw new UsageException(
+                    "a directory cannot be -; write ./- for a directory of that name");
         }
     }
 }

@@ -9,24 +9,17 @@ import coterie.cli.records.BatchClient;
 import coterie.cli.records.JsonRecordReader;
 import coterie.cli.records.LookaheadReader;
 import coterie.cli.records.RecordReader;
-import coterie.config.FileProblem;
 import coterie.http.keys.BatchRoute;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "batch",
@@ -39,10 +32,6 @@ import picocli.CommandLine.Spec;
         footer = "coterie batch requests.jsonl",
         mixinStandardHelpOptions = true)
 public final class BatchCommand implements Subcommand {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -57,13 +46,14 @@ public final class BatchCommand implements Subcommand {
     @Override
     public Integer call() {
         ApiClient api = client.client().withTimeout(ApiClient.LONGEST_TIMEOUT);
+        byte[] body = RequestFile.read(file, BatchRoute.MAX_BYTES, BatchCommand::toJsonLines);
         long results = 0;
         long failed = 0;
         try (StandardOutput out = new StandardOutput();
                 BufferedReader lines =
                         new BufferedReader(
                                 new InputStreamReader(
-                                        BatchClient.post(api, quorums.headers(), body()),
+                                        BatchClient.post(api, quorums.headers(), body),
                                         StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 int status = BatchClient.parse(line.getBytes(StandardCharsets.UTF_8)).status();
@@ -119,24 +109,6 @@ public final class BatchCommand implements Subcommand {
                     "bad-request: the document has '"
                             + fields.iterator().next()
                             + "', but may have only 'requests'");
-        }
-    }
-
-    private byte[] body() {
-        try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
-            byte[] body = new LookaheadReader(in).peekStream().readNBytes(BatchRoute.MAX_BYTES + 1);
-            if (body.length > BatchRoute.MAX_BYTES) {
-                throw new ProblemException(
-                        "value-too-large: "
-                                + file
-                                + " has more than "
-                                + BatchRoute.MAX_BYTES
-                                + " bytes");
-            }
-            return toJsonLines(body);
-        } catch (IOException e) {
-            throw new ParameterException(
-                    command.commandLine(), "cannot read " + file + ": " + FileProblem.reason(e), e);
         }
     }
 }

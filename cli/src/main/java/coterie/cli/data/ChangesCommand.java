@@ -3,9 +3,8 @@ package coterie.cli.data;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
-import coterie.cli.api.ProblemException;
+import coterie.cli.api.RequestException;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyPages;
@@ -108,9 +107,8 @@ public final class ChangesCommand implements Subcommand {
                     System.err.println("the feed continues");
                 }
                 return body;
-            } catch (UnreachableException | ProblemException e) {
-                if (!retriesForever
-                        || (e instanceof ProblemException problem && problem.isNonRetryable())) {
+            } catch (RequestException e) {
+                if (!retriesForever || e.isNonRetryable()) {
                     throw e;
                 }
                 if (!hasFailed) {

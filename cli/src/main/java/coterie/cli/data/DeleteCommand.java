@@ -2,8 +2,7 @@ package coterie.cli.data;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
-import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
@@ -69,7 +68,7 @@ public final class DeleteCommand implements Subcommand {
                 System.err.println(
                         "coterie: warning: a strong key of this name remains; add --strong");
             }
-        } catch (ProblemException | UnreachableException _) {
+        } catch (RequestException _) {
             // The delete has succeeded; this check only produces a warning.
         }
     }

@@ -8,6 +8,7 @@ import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.CoverageWarning;
 import coterie.cli.options.KeyParameters;
@@ -23,11 +24,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "drop",
@@ -43,10 +41,6 @@ public final class DropCommand implements Subcommand {
 
     /** A page fails after this many consecutive attempts that deleted nothing. */
     private static final int MAX_ATTEMPTS = 3;
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -77,8 +71,7 @@ public final class DropCommand implements Subcommand {
         if (prefix != null && prefix.isEmpty()) {
             // An empty prefix is more likely an unset shell variable
             // than a request to delete everything.
-            throw new ParameterException(
-                    command.commandLine(), "--prefix is empty; omit it to delete the whole bucket");
+            throw new UsageException("--prefix is empty; omit it to delete the whole bucket");
         }
         ApiClient api = client.client();
         api.requireRole(prefix == null ? Grant.Role.ADMIN : Grant.Role.WRITE, List.of(bucket));
@@ -174,7 +167,7 @@ public final class DropCommand implements Subcommand {
             }
             boolean isTransient = response.status() == 429 || response.status() == 503;
             if (!isTransient) {
-                JsonNode page = ResponseJson.parse(response.requireSuccess().body());
+                JsonNode page = response.json();
                 if (!page.has("deleted")) {
                     throw ProblemException.badResponse(
                             "the response has no number of deleted keys", null);

@@ -4,6 +4,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.StrongOptions;
@@ -13,10 +14,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "get",
@@ -27,10 +25,6 @@ import picocli.CommandLine.Spec;
         footer = "coterie get cities zurich",
         mixinStandardHelpOptions = true)
 public final class GetCommand implements Subcommand {
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
-
     @Mixin private final ClientOptions client = new ClientOptions();
 
     @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
@@ -97,7 +91,7 @@ public final class GetCommand implements Subcommand {
         ApiClient api = client.client();
         api.requireProxyPreservesKeyPath(keyParameters.bucket(), keyParameters.key());
         if (wait == null && changed) {
-            throw new ParameterException(command.commandLine(), "--changed needs --wait");
+            throw new UsageException("--changed needs --wait");
         }
         if (wait == null) {
             return api.request("GET", target, headers, null);

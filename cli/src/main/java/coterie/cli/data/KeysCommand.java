@@ -4,8 +4,9 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyPages;
 import coterie.cli.options.KeyParameters;
@@ -20,10 +21,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "keys",
@@ -48,10 +46,6 @@ public final class KeysCommand implements Subcommand {
 
     @Mixin private final KeyPages pages = new KeyPages();
 
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
-
     @Option(
             names = "--values",
             description = "print each key with its value, as JSON; --prefix must name a collection")
@@ -65,7 +59,7 @@ public final class KeysCommand implements Subcommand {
     @Override
     public Integer call() throws IOException {
         if (reverse && !withValues) {
-            throw new ParameterException(command.commandLine(), "--reverse requires --values");
+            throw new UsageException("--reverse requires --values");
         }
         ApiClient api = client.client();
         Map<String, String> headers = new HashMap<>(timeout.headers());
@@ -135,7 +129,7 @@ public final class KeysCommand implements Subcommand {
         try {
             return (space == KeySpacePath.ORDINARY || api.hasStrongKeys())
                     && !api.getJson(pages.firstPageTarget(space)).path("keys").isEmpty();
-        } catch (ProblemException | UnreachableException _) {
+        } catch (RequestException _) {
             return false; // The listing has succeeded; this check only produces a warning.
         }
     }

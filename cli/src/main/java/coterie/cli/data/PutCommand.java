@@ -3,6 +3,7 @@ package coterie.cli.data;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
 import coterie.cli.options.KeyParameters;
@@ -16,11 +17,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "put",
@@ -28,10 +26,6 @@ import picocli.CommandLine.Spec;
         footer = "coterie put cities zurich '{\"people\":443000}' --json",
         mixinStandardHelpOptions = true)
 public final class PutCommand implements Subcommand {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -110,10 +104,7 @@ public final class PutCommand implements Subcommand {
                     ? Files.readAllBytes(Path.of(value.substring(1)))
                     : value.getBytes(StandardCharsets.UTF_8);
         } catch (IOException e) {
-            throw new ParameterException(
-                    command.commandLine(),
-                    "cannot read " + value + ": " + FileProblem.reason(e),
-                    e);
+            throw new UsageException("cannot read " + value + ": " + FileProblem.reason(e), e);
         }
     }
 }

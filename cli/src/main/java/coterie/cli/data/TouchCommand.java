@@ -3,6 +3,7 @@ package coterie.cli.data;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
 import coterie.cli.options.KeyParameters;
@@ -11,9 +12,6 @@ import coterie.cli.options.StrongOptions;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "touch",
@@ -22,10 +20,6 @@ import picocli.CommandLine.Spec;
         modelTransformer = RemovedOption.IfAbsent.class,
         mixinStandardHelpOptions = true)
 public final class TouchCommand implements Subcommand {
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
-
     @Mixin private final ClientOptions client = new ClientOptions();
     @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
 
@@ -43,7 +37,7 @@ public final class TouchCommand implements Subcommand {
     @Override
     public Integer call() {
         if (!expiry.isSet()) {
-            throw new ParameterException(command.commandLine(), "touch needs --ttl or --expires");
+            throw new UsageException("touch needs --ttl or --expires");
         }
         Map<String, String> headers = consistency.headers(writeQuorum);
         KeySpacePath space = strong.keySpace();

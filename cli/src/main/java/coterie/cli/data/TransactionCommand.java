@@ -1,33 +1,20 @@
 package coterie.cli.data;
 
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.ProblemException;
-import coterie.cli.api.ResponseJson;
-import coterie.cli.api.UnreachableException;
-import coterie.cli.command.ExitStatus;
+import coterie.cli.api.RequestException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.StrongOptions;
-import coterie.cli.records.LookaheadReader;
-import coterie.config.FileProblem;
-import coterie.http.edge.ProblemCode;
 import coterie.replication.api.TransactionRequest;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "transaction",
@@ -40,13 +27,6 @@ import picocli.CommandLine.Spec;
 public final class TransactionCommand implements Subcommand {
 
     private static final int MAX_ATTEMPTS = 3;
-
-    /** Matches the Retry-After header that nodes send. */
-    private static final long PAUSE_MILLIS = 1_000;
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -73,60 +53,26 @@ public final class TransactionCommand implements Subcommand {
     private String file = "";
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() {
         String transactionId = id == null ? UUID.randomUUID().toString() : id;
         String target = "/v1/transactions/" + KeyParameters.percentEncode(transactionId);
         Map<String, String> headers = new HashMap<>(Map.of("Content-Type", "application/json"));
         fencingToken.addTo(headers);
         ClientOptions.Consistency.putIfNotNull(headers, "Coterie-Timeout-Ms", timeoutMs);
-        ApiClient api = client.client();
-        byte[] body = body();
-        String lastError = "";
-        for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-            Thread.sleep(attempt == 0 ? 0 : PAUSE_MILLIS);
-            try {
-                ApiClient.ApiResponse response = api.request("PUT", target, headers, body);
-                if (isOutcomeKnown(response.status())) {
-                    System.out.println(
-                            ResponseJson.parse(response.requireSuccess().body())
-                                    .path("version")
-                                    .asText());
-                    return ExitStatus.SUCCESS.code();
-                }
-                lastError = String.valueOf(ProblemException.of(response).getMessage());
-            } catch (UnreachableException e) {
-                lastError = "unreachable: " + e.getMessage();
-            }
-        }
-        throw new ProblemException(
-                lastError
-                        + "\nThe outcome is unknown. Run this again within 10 minutes with --id "
-                        + transactionId);
-    }
-
-    /** After a 429 or 5xx response, an earlier attempt may still have taken effect. */
-    private static boolean isOutcomeKnown(int status) {
-        return status < ProblemCode.OVERLOADED.status();
-    }
-
-    private byte[] body() {
-        try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
-            byte[] body =
-                    new LookaheadReader(in)
-                            .peekStream()
-                            .readNBytes(TransactionRequest.MAX_DOCUMENT_BYTES + 1);
-            if (body.length > TransactionRequest.MAX_DOCUMENT_BYTES) {
-                throw new ProblemException(
-                        "value-too-large: "
-                                + file
-                                + " has more than "
-                                + TransactionRequest.MAX_DOCUMENT_BYTES
-                                + " bytes");
-            }
-            return body;
-        } catch (IOException e) {
-            throw new ParameterException(
-                    command.commandLine(), "cannot read " + file + ": " + FileProblem.reason(e), e);
+        // The client resends the request, because its id makes that safe.
+        ApiClient api = client.client(MAX_ATTEMPTS);
+        byte[] body = RequestFile.read(file, TransactionRequest.MAX_DOCUMENT_BYTES, bytes -> bytes);
+        try {
+            System.out.println(
+                    api.request("PUT", target, headers, body).json().path("version").asText());
+            return 0;
+        } catch (RequestException e) {
+            // After a 429 or 5xx response, an earlier attempt may still have taken effect.
+            throw e.isNonRetryable()
+                    ? e
+                    : e.withSuffix(
+                            "\nThe outcome is unknown. Run this again within 10 minutes with --id "
+                                    + transactionId);
         }
     }
 }

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.util.RawValue;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
 import coterie.cli.options.KeyParameters;
@@ -18,10 +19,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "update",
@@ -32,10 +30,6 @@ import picocli.CommandLine.Spec;
         footer = "coterie update pages home --increment visits=1 --add tags=new",
         mixinStandardHelpOptions = true)
 public final class UpdateCommand implements Subcommand {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
     @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
@@ -111,8 +105,7 @@ public final class UpdateCommand implements Subcommand {
         disabled.forEach(field -> update.withArrayProperty("disable").add(field));
         cleared.forEach(field -> update.withArrayProperty("clear").add(field));
         if (update.isEmpty()) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "nothing to update: use --increment, --add, --remove, --assign, --enable, --disable or --clear");
         }
         Map<String, String> headers = consistency.headers(writeQuorum);
@@ -136,8 +129,7 @@ public final class UpdateCommand implements Subcommand {
         for (String pair : pairs) {
             int equals = pair.indexOf('=');
             if (equals < 0) {
-                throw new ParameterException(
-                        command.commandLine(),
+                throw new UsageException(
                         option + " '" + pair + "' has no = after the field's name");
             }
             consumer.accept(pair.substring(0, equals), pair.substring(equals + 1));
@@ -149,8 +141,7 @@ public final class UpdateCommand implements Subcommand {
             amounts.put(
                     field, Math.addExact(amounts.path(field).longValue(), Long.parseLong(amount)));
         } catch (NumberFormatException | ArithmeticException e) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "--increment '"
                             + field
                             + "="

@@ -6,8 +6,7 @@ import coterie.advice.Advice;
 import coterie.advice.Comparison;
 import coterie.advice.Staleness;
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.options.DocumentCommand;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
@@ -81,7 +80,7 @@ public final class AdviseCommand extends DocumentCommand<Advice> {
     private List<String> loweredQuorums(ApiClient api) {
         try {
             return UsageText.loweredQuorums(UsageText.fetch(api), bucket);
-        } catch (UnreachableException | ProblemException e) {
+        } catch (RequestException e) {
             return List.of("the callers' own quorums are unknown: " + e.getMessage());
         }
     }

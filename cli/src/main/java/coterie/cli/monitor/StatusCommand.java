@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.advice.AvailabilityForecast;
 import coterie.cli.api.AdminDocuments;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.command.DurationConverter;
 import coterie.cli.options.DocumentCommand;
 import coterie.cli.output.PlanText;
@@ -107,7 +107,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
             return safety.path("reasons").isEmpty()
                     ? List.of()
                     : client().get("/v1/cluster").as(ClusterDocument.class).members();
-        } catch (UnreachableException | ProblemException _) {
+        } catch (RequestException _) {
             return List.of();
         }
     }
@@ -139,7 +139,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
                     .valueStream()
                     .map(JsonNode::asText)
                     .toList();
-        } catch (UnreachableException | ProblemException e) {
+        } catch (RequestException e) {
             return List.of("unknown: " + e.getMessage());
         }
     }
@@ -150,8 +150,8 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
         while (true) {
             try {
                 assessment = client().getJson("/v1/cluster/safety");
-            } catch (UnreachableException | ProblemException e) {
-                if (e instanceof ProblemException problem && problem.isNonRetryable()) {
+            } catch (RequestException e) {
+                if (e.isNonRetryable()) {
                     throw e;
                 }
                 assessment = unknownSafety(e);
@@ -168,7 +168,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
     private JsonNode safety() {
         try {
             return assessment != null ? assessment : client().getJson("/v1/cluster/safety");
-        } catch (UnreachableException | ProblemException e) {
+        } catch (RequestException e) {
             return unknownSafety(e);
         }
     }
@@ -263,7 +263,7 @@ public final class StatusCommand extends DocumentCommand<ClusterDocument> {
             if (!upgrade.path("final").asBoolean()) {
                 console.line(UpgradeText.of(upgrade));
             }
-        } catch (UnreachableException | ProblemException _) {
+        } catch (RequestException _) {
             // The rest of the status is still useful.
         }
     }

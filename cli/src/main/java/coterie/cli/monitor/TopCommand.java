@@ -7,6 +7,7 @@ import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.DurationConverter;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
@@ -25,10 +26,7 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "top",
@@ -50,10 +48,6 @@ public final class TopCommand implements Subcommand {
     private static final String READS = "\"(strong-)?(get|list|snapshot|lock-get|dynamodb-read)\"";
     private static final String WRITES =
             "\"(strong-)?(put|update|delete|transaction|lock|dynamodb-write)\"";
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -90,12 +84,10 @@ public final class TopCommand implements Subcommand {
     @Override
     public Integer call() throws InterruptedException {
         if (count < 0) {
-            throw new ParameterException(
-                    command.commandLine(), "--count '" + count + "' is less than 0");
+            throw new UsageException("--count '" + count + "' is less than 0");
         }
         if (maxRows < 1) {
-            throw new ParameterException(
-                    command.commandLine(), "--rows '" + maxRows + "' is less than 1");
+            throw new UsageException("--rows '" + maxRows + "' is less than 1");
         }
         if (showsBuckets || showsKeys) {
             showUsage();

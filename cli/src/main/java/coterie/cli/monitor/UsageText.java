@@ -1,6 +1,5 @@
 package coterie.cli.monitor;
 
-import coterie.cli.api.AdminDocuments;
 import coterie.cli.api.ApiClient;
 import coterie.cli.output.TextTable;
 import coterie.console.Usage;
@@ -31,8 +30,7 @@ final class UsageText {
     private UsageText() {}
 
     static Usage fetch(ApiClient api) {
-        return AdminDocuments.read(
-                api.get("/v1/cluster/usage").requireSuccess().body(), Usage.class);
+        return api.get("/v1/cluster/usage").as(Usage.class);
     }
 
     /** A busy node reuses its report for up to five seconds, which would look like no load. */

@@ -5,10 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.command.DurationConverter;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.client.Coterie;
@@ -32,10 +33,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "verify",
@@ -49,10 +47,6 @@ import picocli.CommandLine.Spec;
 public final class VerifyCommand implements Subcommand {
 
     private static final int MAX_RATE = 500;
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -126,8 +120,7 @@ public final class VerifyCommand implements Subcommand {
     @Override
     public Integer call() throws IOException {
         if (rate < 1 || rate > MAX_RATE) {
-            throw new ParameterException(
-                    command.commandLine(), "--rate '" + rate + "' is not from 1 to " + MAX_RATE);
+            throw new UsageException("--rate '" + rate + "' is not from 1 to " + MAX_RATE);
         }
         List<StrictQuorums> settings = recordedQuorums();
         ApiClient api = client.client();
@@ -154,17 +147,16 @@ public final class VerifyCommand implements Subcommand {
 
     private List<StrictQuorums> recordedQuorums() {
         if (historyFile == null && !quorums.isEmpty()) {
-            throw new ParameterException(command.commandLine(), "--quorums needs --history");
+            throw new UsageException("--quorums needs --history");
         }
         if (StandardStream.DASH.equals(historyFile)) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "--history cannot be -, because standard output has the results");
         }
         try {
             return quorums.stream().map(StrictQuorums::parse).distinct().toList();
         } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), "--quorums " + e.getMessage(), e);
+            throw new UsageException("--quorums " + e.getMessage(), e);
         }
     }
 
@@ -285,7 +277,7 @@ public final class VerifyCommand implements Subcommand {
     private static boolean reachesCluster(String clusterId, Coterie urlClient, String address) {
         try {
             return new ApiClient(urlClient).forAddress(address).clusterId().equals(clusterId);
-        } catch (UnreachableException | ProblemException _) {
+        } catch (RequestException _) {
             return false;
         }
     }

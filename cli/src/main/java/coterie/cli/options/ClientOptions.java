@@ -3,6 +3,7 @@ package coterie.cli.options;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.MemberClients;
 import coterie.cli.command.StandardStream;
+import coterie.cli.command.UsageException;
 import coterie.client.Codec;
 import coterie.client.Coterie;
 import coterie.config.FileProblem;
@@ -26,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** The options shared by commands that connect to a cluster. */
@@ -87,6 +87,11 @@ public final class ClientOptions {
         return new ApiClient(builder().build());
     }
 
+    /** Returns a client that makes this many attempts for each URL, if a resend is safe. */
+    public ApiClient client(int attempts) {
+        return new ApiClient(builder().attempts(attempts * urls().length).build());
+    }
+
     public MemberClients memberClients(ApiClient anyNode) {
         String[] urls = urls();
         return new MemberClients(
@@ -115,7 +120,7 @@ public final class ClientOptions {
             SSLContext tls = credentials.tls();
             return tls == null ? builder : builder.tls(tls);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), e.getMessage(), e);
+            throw new UsageException(e.getMessage(), e);
         }
     }
 
@@ -133,8 +138,7 @@ public final class ClientOptions {
     private String environmentToken() {
         String token = InvisibleCharacters.strip(System.getenv().getOrDefault("COTERIE_TOKEN", ""));
         if (!token.matches("[!-~]*")) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     InvisibleCharacters.describe("COTERIE_TOKEN", token)
                             .orElse(
                                     "COTERIE_TOKEN must be one word of ASCII characters;"
@@ -149,8 +153,7 @@ public final class ClientOptions {
             List<X509Certificate> chain = read(cert, Pem::certificates);
             keys = read(certKey, file -> Pem.keyManagers(chain, file)).getKeyManagers();
         } else if (cert != null || certKey != null) {
-            throw new ParameterException(
-                    command.commandLine(), "--cert and --cert-key must be given together");
+            throw new UsageException("--cert and --cert-key must be given together");
         }
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(
@@ -164,8 +167,7 @@ public final class ClientOptions {
         try {
             return reader.apply(StandardStream.resolveForReading(file));
         } catch (IOException e) {
-            throw new ParameterException(
-                    command.commandLine(), "cannot use " + file + ": " + FileProblem.reason(e), e);
+            throw new UsageException("cannot use " + file + ": " + FileProblem.reason(e), e);
         }
     }
 
@@ -174,8 +176,7 @@ public final class ClientOptions {
         String urlList = url != null ? url : environment != null ? environment : DEFAULT_URL;
         String[] urls = urlList.split(",", -1);
         if (!Arrays.stream(urls).allMatch(ClientOptions::isUrl)) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     (url != null ? "--url" : "COTERIE_URL")
                             + " '"
                             + urlList

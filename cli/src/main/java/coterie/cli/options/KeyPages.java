@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.ResponseJson;
 import coterie.cli.output.StandardOutput;
 import coterie.http.edge.Json;
 import coterie.http.keys.EmbeddedValue;
@@ -113,11 +112,7 @@ public final class KeyPages {
             if (after != null) {
                 target.append("&after=").append(KeyParameters.percentEncode(after));
             }
-            JsonNode document =
-                    ResponseJson.parse(
-                            client.request("GET", target.toString(), headers, null)
-                                    .requireSuccess()
-                                    .body());
+            JsonNode document = client.request("GET", target.toString(), headers, null).json();
             if (!document.path("keys").isArray()) {
                 throw ProblemException.badResponse("the response is not a list of keys", null);
             }

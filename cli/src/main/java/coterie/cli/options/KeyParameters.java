@@ -2,19 +2,13 @@ package coterie.cli.options;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
+import coterie.cli.command.UsageException;
 import coterie.http.edge.PercentEncoding;
 import java.nio.charset.StandardCharsets;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The positional {@code BUCKET} and {@code KEY} arguments of a command. */
 public final class KeyParameters {
-
-    @Spec(Spec.Target.MIXEE)
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
     private String bucket = "";
@@ -49,7 +43,7 @@ public final class KeyParameters {
         try {
             return PercentEncoding.decode(key);
         } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
+            throw new UsageException(String.valueOf(e.getMessage()), e);
         }
     }
 

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.ResponseJson;
 import java.util.Map;
 
 /** Sets the properties of buckets. The cluster itself clears the earlier n of an empty bucket. */
@@ -22,9 +21,7 @@ public record PropertyRequests(ApiClient api, Map<String, String> headers) {
     private JsonNode send(String method, String bucket, String query, JsonNode fields) {
         String target = "/v1/buckets/" + KeyParameters.percentEncode(bucket) + query;
         byte[] body = fields.toString().getBytes(UTF_8);
-        JsonNode properties =
-                ResponseJson.parse(
-                        api.request(method, target, headers, body).requireSuccess().body());
+        JsonNode properties = api.request(method, target, headers, body).json();
         if (properties.path("partial").asBoolean()) {
             System.err.println(
                     "coterie: warning: a member has not confirmed the properties of '"

@@ -1,13 +1,14 @@
 package coterie.cli.options;
 
 import coterie.cli.api.KeySpacePath;
+import coterie.cli.command.UsageException;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** The {@code --strong} option, which selects strong keys instead of ordinary keys. */
@@ -39,14 +40,17 @@ public final class StrongOptions {
         if (!strong) {
             return KeySpacePath.ORDINARY;
         }
+        rejectOptions(command, ORDINARY_ONLY_OPTIONS, "cannot be combined with --strong");
+        return KeySpacePath.STRONG;
+    }
+
+    /** Fails if the command has got one of these options. */
+    public static void rejectOptions(CommandSpec command, Collection<String> names, String reason) {
         for (OptionSpec option : command.commandLine().getParseResult().matchedOptions()) {
-            if (ORDINARY_ONLY_OPTIONS.contains(option.longestName())) {
-                throw new ParameterException(
-                        command.commandLine(),
-                        option.longestName() + " cannot be combined with --strong");
+            if (names.contains(option.longestName())) {
+                throw new UsageException(option.longestName() + " " + reason);
             }
         }
-        return KeySpacePath.STRONG;
     }
 
     /** The option for the fencing token of the lock that guards a strong key. */
@@ -66,10 +70,6 @@ public final class StrongOptions {
     /** The options for the precondition of a write to a strong key. */
     public static final class Condition {
 
-        @Spec(Spec.Target.MIXEE)
-        @SuppressWarnings("NullAway.Init") // picocli sets it
-        private CommandSpec command;
-
         @Option(
                 names = "--if-version",
                 paramLabel = "V",
@@ -82,10 +82,11 @@ public final class StrongOptions {
         /** Adds the condition to the headers of a write. */
         public void addTo(Map<String, String> headers, KeySpacePath space) {
             if (space == KeySpacePath.ORDINARY && (version != null || absent)) {
-                throw usageError((absent ? "--if-absent" : "--if-version") + " needs --strong");
+                throw new UsageException(
+                        (absent ? "--if-absent" : "--if-version") + " needs --strong");
             }
             if (version != null && absent) {
-                throw usageError("--if-version and --if-absent cannot be combined");
+                throw new UsageException("--if-version and --if-absent cannot be combined");
             }
             if (version != null) {
                 headers.put("If-Match", "\"" + version + "\"");
@@ -93,10 +94,6 @@ public final class StrongOptions {
             if (absent) {
                 headers.put("If-None-Match", "*");
             }
-        }
-
-        private ParameterException usageError(String message) {
-            return new ParameterException(command.commandLine(), message);
         }
     }
 }

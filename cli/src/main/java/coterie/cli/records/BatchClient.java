@@ -5,15 +5,14 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.RequestException;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.api.UnreachableException;
 import coterie.http.keys.BatchRoute;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -49,13 +48,7 @@ public final class BatchClient {
         }
 
         public ProblemException problem() {
-            byte[] document =
-                    ResponseJson.parse(line)
-                            .path("problem")
-                            .toString()
-                            .getBytes(StandardCharsets.UTF_8);
-            return ProblemException.of(
-                    new ApiClient.ApiResponse(status, null, null, null, null, document));
+            return ProblemException.of(status, ResponseJson.parse(line).path("problem"));
         }
 
         /** The object document of a read, which is the line without its first field. */
@@ -117,14 +110,9 @@ public final class BatchClient {
     public int read(
             List<byte[]> requests, Map<String, String> headers, Predicate<Result> consumer) {
         int accepted = 0;
-        try (Lines lines = open(requests, headers, false)) {
-            while (lines != null
-                    && accepted < requests.size()
-                    && consumer.test(parse(lines.next()))) {
+        try (Lines lines = new Lines(requests, headers)) {
+            while (accepted < requests.size() && consumer.test(lines.next())) {
                 accepted++;
-            }
-            if (lines != null && accepted == requests.size()) {
-                lines.awaitEnd();
             }
         } catch (IOException _) {
             // If the failure persists, the caller's individual requests report it.
@@ -142,40 +130,19 @@ public final class BatchClient {
     public List<Result> write(
             List<byte[]> requests, Map<String, String> headers, boolean isResend) {
         List<Result> results = new ArrayList<>();
-        try (Lines lines = open(requests, headers, isResend)) {
-            while (lines != null && results.size() < requests.size()) {
-                results.add(parse(lines.next()));
-            }
-            if (lines != null) {
-                lines.awaitEnd();
+        try (Lines lines = new Lines(requests, headers)) {
+            while (results.size() < requests.size()) {
+                results.add(lines.next());
             }
         } catch (IOException e) {
-            throw e.getCause() instanceof RuntimeException cause
-                    ? cause
-                    : ProblemException.badResponse(String.valueOf(e.getMessage()), e);
+            if (!(e.getCause() instanceof RequestException failure)) {
+                throw ProblemException.badResponse(String.valueOf(e.getMessage()), e);
+            }
+            if (!failure.isClientError() || (isResend && failure.isOverload())) {
+                throw failure;
+            }
         }
         return results;
-    }
-
-    /** Returns null if no request was executed. */
-    private @Nullable Lines open(
-            List<byte[]> requests, Map<String, String> headers, boolean isResend)
-            throws IOException {
-        if (requests.isEmpty()) {
-            return null;
-        }
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        requests.forEach(body::writeBytes);
-        try {
-            return new Lines(post(client, headers, body.toByteArray()));
-        } catch (ProblemException e) {
-            if (e.isClientError() && !(isResend && e.isOverload())) {
-                return null;
-            }
-            throw new IOException(e);
-        } catch (UnreachableException e) {
-            throw new IOException(e);
-        }
     }
 
     public static InputStream post(ApiClient client, Map<String, String> headers, byte[] body) {
@@ -207,18 +174,30 @@ public final class BatchClient {
         }
     }
 
-    /** Splits a response into lines without decoding them. */
-    private static final class Lines implements Closeable {
+    /** Sends a batch, and splits its response into lines without decoding them. */
+    private final class Lines implements Closeable {
         private final InputStream in;
         private final byte[] buffer = new byte[BUFFER_BYTES];
         private int position;
         private int end;
+        private int unread;
 
-        Lines(InputStream in) {
-            this.in = in;
+        /** The batch's failure is the cause of the exception, to tell it from a consumer's. */
+        Lines(List<byte[]> requests, Map<String, String> headers) throws IOException {
+            ByteArrayOutputStream body = new ByteArrayOutputStream();
+            requests.forEach(body::writeBytes);
+            unread = requests.size();
+            try {
+                in =
+                        unread == 0
+                                ? InputStream.nullInputStream()
+                                : post(client, headers, body.toByteArray());
+            } catch (RequestException e) {
+                throw new IOException(e);
+            }
         }
 
-        byte[] next() throws IOException {
+        Result next() throws IOException {
             ByteArrayOutputStream line = new ByteArrayOutputStream();
             while (end >= 0 && line.size() <= MAX_RESULT_BYTES) {
                 int from = position;
@@ -228,7 +207,8 @@ public final class BatchClient {
                 line.write(buffer, from, position - from);
                 if (position < end) {
                     position++;
-                    return line.toByteArray();
+                    unread--;
+                    return parse(line.toByteArray());
                 }
                 position = 0;
                 end = in.read(buffer, 0, buffer.length);
@@ -236,14 +216,14 @@ public final class BatchClient {
             throw new IOException("a result is incomplete or too long");
         }
 
-        /** Closing the stream before its end would also close the connection. */
-        void awaitEnd() throws IOException {
-            var _ = in.read(buffer, 0, 1);
-        }
-
         @Override
         public void close() throws IOException {
-            in.close();
+            try (in) {
+                // Closing the stream before its end would also close the connection.
+                if (unread == 0) {
+                    var _ = in.read(buffer, 0, 1);
+                }
+            }
         }
     }
 }

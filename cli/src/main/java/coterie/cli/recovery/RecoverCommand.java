@@ -2,6 +2,7 @@ package coterie.cli.recovery;
 
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -22,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 @Command(
@@ -84,7 +84,7 @@ public final class RecoverCommand implements Subcommand {
     @Override
     public Integer call() throws StartException, IOException {
         if (export != null && (confirm != null || !files.isEmpty() || directories.size() != 1)) {
-            throw usageError("--export requires exactly one --data and no other option");
+            throw new UsageException("--export requires exactly one --data and no other option");
         }
         StandardStream.requireAtMostOneStdinArgument(command.commandLine());
         if (!files.contains(StandardStream.DASH) && !StandardStream.DASH.equals(export)) {
@@ -130,7 +130,7 @@ public final class RecoverCommand implements Subcommand {
                 return 0;
             }
             if (!confirm.equals(plan.clusterId().value())) {
-                throw usageError(
+                throw new UsageException(
                         "--confirm is '"
                                 + confirm
                                 + "', but the cluster is "
@@ -142,10 +142,6 @@ public final class RecoverCommand implements Subcommand {
             describeNextSteps(plan).forEach(console::line);
             return 0;
         }
-    }
-
-    private ParameterException usageError(String message) {
-        return new ParameterException(command.commandLine(), message);
     }
 
     private static List<String> survivorTable(List<Survivor> survivors) {

@@ -2,7 +2,6 @@ package coterie.cli.recovery;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.admin.RingChangeCommand;
-import coterie.cli.api.ResponseJson;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
@@ -34,12 +33,7 @@ public final class TrustCommand implements Subcommand {
     public Integer call() {
         String path = RingChangeCommand.ChangeRequest.path(id) + "/trust";
         JsonNode awaited =
-                ResponseJson.parse(
-                                client.client()
-                                        .request("POST", path, Map.of(), new byte[0])
-                                        .requireSuccess()
-                                        .body())
-                        .path("awaited");
+                client.client().request("POST", path, Map.of(), new byte[0]).json().path("awaited");
         try (StandardOutput console = new StandardOutput()) {
             console.line(id + (awaited.isEmpty() ? " was not waiting" : " no longer waits"));
         }

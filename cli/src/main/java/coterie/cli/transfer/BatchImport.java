@@ -3,7 +3,7 @@ package coterie.cli.transfer;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.records.BatchClient;
 import coterie.cli.records.ExportLine;
 import coterie.cli.transfer.LineWriters.PendingLine;
@@ -124,7 +124,7 @@ final class BatchImport {
                                     ApiClient.BATCH_TARGET,
                                     target.writeHeaders(),
                                     batch::send);
-        } catch (ProblemException | UnreachableException e) {
+        } catch (RequestException e) {
             batch.pending.forEach(write -> handled.add(write.line().recordIndex()));
             listener.onFailure(batch.pending.getFirst().line(), e);
         }
@@ -198,7 +198,7 @@ final class BatchImport {
         for (PendingLine line : possibleDuplicates) {
             try {
                 line.line().mergeDuplicates(target, writeContexts);
-            } catch (ProblemException | UnreachableException e) {
+            } catch (RequestException e) {
                 listener.onFailure(line, e);
                 return;
             }

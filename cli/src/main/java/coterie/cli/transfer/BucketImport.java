@@ -232,8 +232,7 @@ public final class BucketImport {
                                 pending.recordIndex(),
                                 Thread.currentThread().isInterrupted()
                                         ? interrupted()
-                                        : new UnreachableException(
-                                                e.getMessage() + " (line " + number + ")", e));
+                                        : e.withSuffix(" (line " + number + ")"));
                 default -> recordFailure(pending.recordIndex(), cause);
             }
         }

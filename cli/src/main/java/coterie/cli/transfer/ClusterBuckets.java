@@ -9,7 +9,7 @@ import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Regions;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.transfer.ExportIndex.BucketPart;
 import coterie.http.ExportDocuments;
 import coterie.http.admin.BackupSource;
@@ -68,7 +68,7 @@ final class ClusterBuckets {
         }
         try {
             members.forEach((id, address) -> addBucketsOf(clients.connect(id, address)));
-        } catch (ProblemException | UnreachableException e) {
+        } catch (RequestException e) {
             if (!addFromClusterListing()) {
                 throw e;
             }

@@ -4,6 +4,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.http.document.TokensDocument;
 import coterie.server.BackupFile;
@@ -21,7 +22,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -82,15 +82,13 @@ public final class ExportAllCommand implements Subcommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        StandardStream.rejectDashAsDirectory(command.commandLine(), directory);
+        StandardStream.rejectDashAsDirectory(directory);
         StandardStream.requireAtMostOneStdinArgument(command.commandLine());
         if (data != null && !backups.isEmpty()) {
-            throw new ParameterException(
-                    command.commandLine(), "--from-data cannot be used with --from-backups");
+            throw new UsageException("--from-data cannot be used with --from-backups");
         }
         if (allowsOutdated && data == null) {
-            throw new ParameterException(
-                    command.commandLine(), "--allow-outdated needs --from-data");
+            throw new UsageException("--allow-outdated needs --from-data");
         }
         Omissions omissions = new Omissions(directory);
         int tokenCount = 0;

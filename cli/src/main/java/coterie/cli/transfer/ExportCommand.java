@@ -5,6 +5,7 @@ import coterie.cli.api.DynamoClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Regions;
+import coterie.cli.api.RequestException;
 import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
@@ -36,7 +37,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 @Command(
@@ -94,12 +94,7 @@ public final class ExportCommand implements Subcommand {
     }
 
     private int exportTable() {
-        for (String option : BUCKET_OPTIONS) {
-            if (command.commandLine().getParseResult().hasMatchedOption(option)) {
-                throw new ParameterException(
-                        command.commandLine(), option + " cannot be used with --table");
-            }
-        }
+        StrongOptions.rejectOptions(command, BUCKET_OPTIONS, "cannot be used with --table");
         TableExport table =
                 new TableExport(
                         new DynamoClient(client.client()), pages.bucket(), TableImport.BACKOFF);
@@ -240,7 +235,7 @@ public final class ExportCommand implements Subcommand {
                     KeySpacePath.ORDINARY,
                     timeout.headers(),
                     keys -> count.addAndGet(keys.size()));
-        } catch (ProblemException | UnreachableException _) {
+        } catch (RequestException _) {
             return; // The export itself is complete.
         }
         if (count.get() > 0) {

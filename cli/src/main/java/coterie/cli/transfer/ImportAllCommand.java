@@ -25,10 +25,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "import-all",
@@ -40,10 +38,6 @@ import picocli.CommandLine.Spec;
         footer = "coterie import-all dump",
         mixinStandardHelpOptions = true)
 public final class ImportAllCommand implements Subcommand {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -68,7 +62,7 @@ public final class ImportAllCommand implements Subcommand {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        StandardStream.rejectDashAsDirectory(command.commandLine(), directory);
+        StandardStream.rejectDashAsDirectory(directory);
         ExportIndex export = finishedExport();
         ApiClient api = client.client();
         api.requireRole(

@@ -2,9 +2,10 @@ package coterie.cli.transfer;
 
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.RequestException;
 import coterie.cli.api.Retries;
-import coterie.cli.api.UnreachableException;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.RemovedOption;
 import coterie.cli.options.StrongOptions;
@@ -21,7 +22,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -143,18 +143,12 @@ public final class ImportCommand implements Subcommand {
         try {
             return isTable ? importTable() : importBucket();
         } catch (IOException e) {
-            throw new ParameterException(
-                    command.commandLine(), "cannot read " + file + ": " + FileProblem.reason(e), e);
+            throw new UsageException("cannot read " + file + ": " + FileProblem.reason(e), e);
         }
     }
 
     private int importTable() throws IOException {
-        for (String option : BUCKET_OPTIONS) {
-            if (command.commandLine().getParseResult().hasMatchedOption(option)) {
-                throw new ParameterException(
-                        command.commandLine(), option + " cannot be used with --table");
-            }
-        }
+        StrongOptions.rejectOptions(command, BUCKET_OPTIONS, "cannot be used with --table");
         List<TableExportFiles.ItemFile> itemFiles = new ArrayList<>();
         for (String argument : files) {
             file = argument;
@@ -180,8 +174,7 @@ public final class ImportCommand implements Subcommand {
 
     private int importBucket() throws IOException {
         if (files.size() > 1) {
-            throw new ParameterException(
-                    command.commandLine(), "only --table takes more than one FILE");
+            throw new UsageException("only --table takes more than one FILE");
         }
         file = files.getFirst();
         ImportedLine.Target target =
@@ -257,10 +250,8 @@ public final class ImportCommand implements Subcommand {
         System.err.println(summary());
         try {
             lines.requireNoFailure();
-        } catch (ProblemException e) {
+        } catch (RequestException e) {
             throw e.isTransient() ? e.withSuffix(Retries.RESUME_ADVICE) : e;
-        } catch (UnreachableException e) {
-            throw new UnreachableException(e.getMessage() + Retries.RESUME_ADVICE, e);
         }
         return rejected.get() == 0 ? 0 : 1;
     }

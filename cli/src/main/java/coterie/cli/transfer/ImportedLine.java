@@ -326,7 +326,7 @@ public record ImportedLine(
             if (!isLost) {
                 throw e;
             }
-            current = new ApiClient.ApiResponse(404, null, null, null, null, new byte[0]);
+            current = new ApiClient.ApiResponse(404, new byte[0], _ -> null);
         }
         if (isAlreadyStored(target, current.status(), current.body(), values)) {
             return false;

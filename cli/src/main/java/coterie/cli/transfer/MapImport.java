@@ -37,8 +37,6 @@ public final class MapImport {
                     "flags",
                     "enable");
 
-    private static final String REQUEST_ID = "Coterie-Request-Id";
-
     /**
      * Limits the number of requests, because a counter that exceeds 64 bits is imported as several
      * 64-bit increments.
@@ -154,7 +152,8 @@ public final class MapImport {
                 headers.put("Coterie-TTL", "none");
             }
             headers.put(
-                    REQUEST_ID, requestId(step, step == 0 && !existing.isEmpty() ? context : null));
+                    ApiClient.REQUEST_ID_HEADER,
+                    requestId(step, step == 0 && !existing.isEmpty() ? context : null));
             send(target.client(), path, headers);
             update.clear();
         }
@@ -179,7 +178,7 @@ public final class MapImport {
         ApiClient.ApiResponse response = api.request("POST", target, headers, body);
         if (response.isProblem("too-many-siblings")) {
             // A nearly full map has no capacity for request ids.
-            headers.remove(REQUEST_ID);
+            headers.remove(ApiClient.REQUEST_ID_HEADER);
             response = api.request("POST", target, headers, body);
         }
         response.requireSuccess();

@@ -5,6 +5,7 @@ import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.http.admin.BackupSource;
 import coterie.http.document.ClusterDocument;
@@ -27,7 +28,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -87,12 +87,11 @@ public final class RestoreCommand implements Subcommand {
     @Override
     public Integer call() throws IOException {
         if (isWholeCluster != (id != null) || (!isWholeCluster && files.size() > 1)) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "give one FILE, or --whole-cluster and --id with the files of all nodes");
         }
         StandardStream.requireAtMostOneStdinArgument(command.commandLine());
-        StandardStream.rejectDashAsDirectory(command.commandLine(), data);
+        StandardStream.rejectDashAsDirectory(data);
         Path copy = data.resolve(RestoreTarget.INPUT_NAME);
         boolean readsInput = files.contains(StandardStream.DASH);
         try {

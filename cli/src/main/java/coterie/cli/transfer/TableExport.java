@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
+import coterie.cli.api.RequestException;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.api.UnreachableException;
 import coterie.replication.shard.Backoff;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
@@ -61,17 +61,12 @@ record TableExport(DynamoClient client, String table, Backoff backoff) {
     }
 
     private JsonNode scan(JsonNode request) {
-        String suffix = "\nThe export is incomplete.";
         for (int attempt = 1; ; attempt++) {
             try {
                 return client.call("Scan", request);
-            } catch (ProblemException e) {
+            } catch (RequestException e) {
                 if (e.isNonRetryable() || attempt == TableImport.MAX_ATTEMPTS) {
-                    throw e.withSuffix(suffix);
-                }
-            } catch (UnreachableException e) {
-                if (attempt == TableImport.MAX_ATTEMPTS) {
-                    throw new UnreachableException(e.getMessage() + suffix, e);
+                    throw e.withSuffix("\nThe export is incomplete.");
                 }
             }
             LockSupport.parkNanos(

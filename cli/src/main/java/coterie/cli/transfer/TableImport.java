@@ -2,14 +2,12 @@ package coterie.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
+import coterie.cli.api.ResponseJson;
 import coterie.cli.records.JsonRecordReader;
 import coterie.cli.records.LookaheadReader;
 import coterie.cli.records.RecordReader;
@@ -54,16 +52,6 @@ public final class TableImport implements AutoCloseable {
     private static final String EXPECTED_FORMATS =
             "DynamoDB JSON: {\"Item\":{...}} as in a full export,"
                     + " or {\"Items\":[...]} as from 'aws dynamodb scan --output json'";
-
-    /** An attribute's name may be longer than Jackson allows by default. */
-    private static final JsonMapper MAPPER =
-            new JsonMapper(
-                    JsonFactory.builder()
-                            .streamReadConstraints(
-                                    StreamReadConstraints.builder()
-                                            .maxNameLength(Integer.MAX_VALUE)
-                                            .build())
-                            .build());
 
     private final DynamoClient client;
     private final String table;
@@ -249,7 +237,7 @@ public final class TableImport implements AutoCloseable {
     private static JsonNode putRequest(RecordReader.InputRecord line) {
         JsonNode json;
         try {
-            json = MAPPER.readTree(line.json());
+            json = ResponseJson.MAPPER.readTree(line.json());
         } catch (IOException e) {
             throw (ProblemException)
                     new ProblemException("bad-line: " + Json.reason(e)).initCause(e);
@@ -281,8 +269,8 @@ public final class TableImport implements AutoCloseable {
                 failure =
                         new ProblemException(
                                 "overloaded: " + remaining.size() + " items remained unprocessed");
-            } catch (ProblemException | UnreachableException e) {
-                if (e instanceof ProblemException problem && problem.isNonRetryable()) {
+            } catch (RequestException e) {
+                if (e.isNonRetryable()) {
                     throw e;
                 }
                 failure = e;

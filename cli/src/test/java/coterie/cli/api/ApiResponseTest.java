@@ -26,6 +26,6 @@ class ApiResponseTest {
     }
 
     private static ApiClient.ApiResponse response(int status, String body) {
-        return new ApiClient.ApiResponse(status, null, null, null, null, body.getBytes(UTF_8));
+        return new ApiClient.ApiResponse(status, body.getBytes(UTF_8), _ -> null);
     }
 }

@@ -19,14 +19,17 @@ class RetriesTest {
         String document = "{\"type\":\"urn:coterie:problem:some\"" + fields + "}";
         return ProblemException.of(
                 new ApiClient.ApiResponse(
-                        status, null, null, null, null, document.getBytes(StandardCharsets.UTF_8)));
+                        status, document.getBytes(StandardCharsets.UTF_8), _ -> null));
     }
 
     private int attemptsOf(String method, RuntimeException failure) {
         AtomicInteger attempts = new AtomicInteger();
         assertThatThrownBy(() ->
-                        new ResentRequest(retries, method, "/v1/kv/b/k", Map.of())
-                                .run(_ -> {
+                        retries.resend(
+                                method,
+                                "/v1/kv/b/k",
+                                Map.of(),
+                                _ -> {
                                     attempts.incrementAndGet();
                                     throw failure;
                                 }))
@@ -36,12 +39,18 @@ class RetriesTest {
 
     @Test
     void overloadIsNotFinalWhileOtherStepsSucceed() {
-        Retries.Attempts attempts = retries.start("");
-        for (int i = 0; i < 2 * Retries.MAX_ATTEMPTS; i++) {
-            retries.onSuccess();
-            assertThat(attempts.awaitNext(problem(429, ""))).isTrue();
-        }
-        assertThat(attempts.awaitNext(problem(429, ""))).isFalse();
+        AtomicInteger attempts = new AtomicInteger();
+        Retries.Step<Boolean, RuntimeException> rejected =
+                () -> {
+                    if (attempts.incrementAndGet() <= 2 * Retries.MAX_ATTEMPTS) {
+                        var _ = retries.run(() -> true, "", _ -> true);
+                    }
+                    throw problem(429, "");
+                };
+
+        assertThatThrownBy(() -> retries.run(rejected, "", _ -> true))
+                .isInstanceOf(ProblemException.class);
+        assertThat(attempts).hasValue(2 * Retries.MAX_ATTEMPTS + 1);
     }
 
     @Test

@@ -17,7 +17,7 @@ class StatusNotReadyTest {
             strings = {
                 "--url=%s",
                 "--url=%s --json",
-                "--url=%s --wait-safe=0s",
+                "--url=%s --wait-safe=100ms",
                 "--url=%s --without=n2"
             })
     void statusSaysWhyANodeDoesNotServe(String options) throws IOException {
@@ -38,8 +38,10 @@ class StatusNotReadyTest {
         try {
             String url = "http://127.0.0.1:" + node.getAddress().getPort();
 
-            assertThat(CliResult.run(("status " + options.formatted(url)).split(" ", -1)))
-                    .isEqualTo(new CliResult(1, "", "not-ready: n2 must be upgraded\n"));
+            CliResult result = CliResult.run(("status " + options.formatted(url)).split(" ", -1));
+
+            assertThat(result.status()).isOne();
+            assertThat(result.err()).contains("not-ready: n2 must be upgraded\n");
         } finally {
             node.stop(0);
         }

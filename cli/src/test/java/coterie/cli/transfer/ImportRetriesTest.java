@@ -132,7 +132,7 @@ class ImportRetriesTest {
     }
 
     private static ApiResponse response(int status, String body) {
-        return new ApiResponse(status, null, null, null, null, body.getBytes(UTF_8));
+        return new ApiResponse(status, body.getBytes(UTF_8), _ -> null);
     }
 
     private ApiResponse inject(Fault fault, Request request) {

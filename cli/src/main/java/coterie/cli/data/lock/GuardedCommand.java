@@ -1,7 +1,6 @@
 package coterie.cli.data.lock;
 
-import coterie.cli.api.ProblemException;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.command.ExitStatus;
 import coterie.replication.transport.ElapsedTime;
 import java.io.IOException;
@@ -126,7 +125,7 @@ final class GuardedCommand {
             if (!lock.renew()) {
                 lossReason = "it is no longer held";
             }
-        } catch (ProblemException | UnreachableException e) {
+        } catch (RequestException e) {
             lossReason = String.valueOf(e.getMessage());
         }
     }
@@ -146,7 +145,7 @@ final class GuardedCommand {
         }
         try {
             lock.release();
-        } catch (ProblemException | UnreachableException e) {
+        } catch (RequestException e) {
             System.err.println(
                     "coterie: the lock was not released and will expire: " + e.getMessage());
         }

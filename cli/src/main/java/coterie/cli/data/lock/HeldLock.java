@@ -1,15 +1,13 @@
 package coterie.cli.data.lock;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
-import coterie.cli.api.ResponseJson;
-import coterie.cli.api.UnreachableException;
+import coterie.cli.api.RequestException;
 import coterie.cli.options.KeyParameters;
+import coterie.http.edge.Json;
 import coterie.replication.transport.ElapsedTime;
 import coterie.text.Quantities;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 
@@ -47,7 +45,7 @@ final class HeldLock {
     /**
      * Acquires a lock. Until the wait is over, a failed request is retried at the next node.
      *
-     * @throws ProblemException or {@link UnreachableException} if the lock cannot be acquired
+     * @throws RequestException if the lock cannot be acquired
      */
     static HeldLock acquire(ApiClient client, String name, String owner, String ttl, Duration wait)
             throws InterruptedException {
@@ -83,9 +81,7 @@ final class HeldLock {
                         throw ProblemException.of(response)
                                 .withSuffix("; the wait of " + time + " ran out");
                     }
-                    lock =
-                            new HeldLock(
-                                    client, path, parseGrant(response.requireSuccess(), sentNanos));
+                    lock = new HeldLock(client, path, parseGrant(response, sentNanos));
                 }
                 // The TTL counts from when the request was sent,
                 // so a long wait requires an immediate renewal.
@@ -93,9 +89,8 @@ final class HeldLock {
                     return lock;
                 }
                 lock = null;
-            } catch (ProblemException | UnreachableException e) {
-                if (requestWait.isZero()
-                        || (e instanceof ProblemException problem && problem.isNonRetryable())) {
+            } catch (RequestException e) {
+                if (requestWait.isZero() || e.isNonRetryable()) {
                     throw e;
                 }
                 if (!hasWarned) {
@@ -109,17 +104,12 @@ final class HeldLock {
 
     private static ApiClient.ApiResponse send(
             ApiClient client, String method, String path, Map<String, ?> document) {
-        byte[] body =
-                JsonMapper.builder()
-                        .build()
-                        .valueToTree(document)
-                        .toString()
-                        .getBytes(StandardCharsets.UTF_8);
-        return client.request(method, path, Map.of("Content-Type", "application/json"), body);
+        return client.request(
+                method, path, Map.of("Content-Type", "application/json"), Json.bytes(document));
     }
 
     private static Grant parseGrant(ApiClient.ApiResponse response, long sentNanos) {
-        JsonNode document = ResponseJson.parse(response.body());
+        JsonNode document = response.json();
         if (!document.has("token") || !document.has("ttl")) {
             throw ProblemException.badResponse("the response has no fencing token", null);
         }
@@ -150,7 +140,7 @@ final class HeldLock {
     /**
      * Restarts the TTL. Returns false if the lock is lost.
      *
-     * @throws ProblemException or {@link UnreachableException} if the outcome is unknown
+     * @throws RequestException if the outcome is unknown
      */
     boolean renew() {
         long sentNanos = ElapsedTime.nanos();
@@ -159,7 +149,7 @@ final class HeldLock {
             isLost = true;
             return false;
         }
-        extend(parseGrant(response.requireSuccess(), sentNanos));
+        extend(parseGrant(response, sentNanos));
         return true;
     }
 

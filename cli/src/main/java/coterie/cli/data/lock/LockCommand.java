@@ -2,6 +2,7 @@ package coterie.cli.data.lock;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.text.Quantities;
 import java.io.IOException;
@@ -13,11 +14,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "lock",
@@ -33,10 +31,6 @@ import picocli.CommandLine.Spec;
 public final class LockCommand implements Subcommand {
 
     private static volatile boolean isProcessControlEnabled;
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -105,7 +99,8 @@ public final class LockCommand implements Subcommand {
             // The JDK puts the system's reason in parentheses, after an error number.
             String reason =
                     String.valueOf(e.getMessage()).replaceFirst("(?s).*\\((.*)\\)\\s*$", "$1");
-            throw usageError("cannot run '" + commandArguments.getFirst() + "': " + reason, e);
+            throw new UsageException(
+                    "cannot run '" + commandArguments.getFirst() + "': " + reason, e);
         }
     }
 
@@ -117,16 +112,12 @@ public final class LockCommand implements Subcommand {
         }
     }
 
-    private Duration parseDuration(String option, String text) {
+    private static Duration parseDuration(String option, String text) {
         try {
             return Quantities.parseDuration(text);
         } catch (IllegalArgumentException e) {
-            throw usageError(option + " '" + text + "' " + e.getMessage(), e);
+            throw new UsageException(option + " '" + text + "' " + e.getMessage(), e);
         }
-    }
-
-    private ParameterException usageError(String message, Exception cause) {
-        return new ParameterException(command.commandLine(), message, cause);
     }
 
     private static String defaultOwner() {

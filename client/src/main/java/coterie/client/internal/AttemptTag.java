@@ -1,12 +1,12 @@
-package coterie.client;
+package coterie.client.internal;
 
 import java.security.SecureRandom;
 import java.util.HexFormat;
 
 /** Names the attempts of one write, so that a resend cancels the earlier ones. Thread-safe. */
-final class AttemptTag {
+public final class AttemptTag {
 
-    static final String HEADER = "Coterie-Attempt";
+    public static final String HEADER = "Coterie-Attempt";
 
     /** With a repeated id, a resend would cancel another write. */
     private static final SecureRandom IDS = new SecureRandom();
@@ -15,11 +15,11 @@ final class AttemptTag {
     private int number = 1;
 
     /** Other failures keep the number, because a cancellation enlarges the key's context. */
-    synchronized void onUnknownOutcome() {
+    public synchronized void onUnknownOutcome() {
         number++;
     }
 
-    synchronized String headerValue() {
+    public synchronized String headerValue() {
         return id + "." + number;
     }
 }
