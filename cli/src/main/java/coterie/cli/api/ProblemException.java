@@ -26,6 +26,11 @@ public final class ProblemException extends RequestException {
         this(message, 400);
     }
 
+    public ProblemException(String message, @Nullable Exception cause) {
+        this(message);
+        initCause(cause);
+    }
+
     private ProblemException(String message, int status) {
         this(message, status, null, MissingNode.getInstance());
     }

@@ -70,11 +70,10 @@ final class BackupCheck {
             JsonNode request = RequestParser.parse(body, Shapes.CREATE_TABLE).parameters();
             return TableChanges.create(name, request, 0, ThreadLocalRandom.current());
         } catch (DynamoException e) {
-            throw (ProblemException)
-                    new ProblemException(
-                                    "bad-backup: the definition of the table '%s' is invalid: %s"
-                                            .formatted(name, e.getMessage()))
-                            .initCause(e);
+            throw new ProblemException(
+                    "bad-backup: the definition of the table '%s' is invalid: %s"
+                            .formatted(name, e.getMessage()),
+                    e);
         }
     }
 

@@ -11,9 +11,8 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
+import org.apache.commons.io.file.PathUtils;
 
 /**
  * The temporary directory of one {@code backup-all}, which only its owner can read. It is locked
@@ -55,7 +54,7 @@ final class BackupWorkspace implements AutoCloseable {
             }
             try (FileChannel otherLock = FileChannel.open(other.resolve(LOCK), WRITE)) {
                 if (otherLock.tryLock() != null) {
-                    deleteRecursively(other);
+                    PathUtils.deleteDirectory(other);
                 }
             }
         } catch (IOException | OverlappingFileLockException _) {
@@ -86,18 +85,10 @@ final class BackupWorkspace implements AutoCloseable {
     public synchronized void close() throws IOException {
         lock.close();
         if (Files.exists(directory)) {
-            deleteRecursively(directory);
+            PathUtils.deleteDirectory(directory);
         }
         if (ownsParent) {
             var _ = parent.toFile().delete();
-        }
-    }
-
-    private static void deleteRecursively(Path root) throws IOException {
-        try (Stream<Path> files = Files.walk(root)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
         }
     }
 }

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,11 +79,10 @@ final class BucketRestore implements RestoreTarget {
             return toJson(
                     stored == null ? defaults : BucketRoutes.parseProperties(stored, defaults, 0));
         } catch (RequestRejectedException e) {
-            throw (ProblemException)
-                    new ProblemException(
-                                    "bad-backup: the properties of the bucket '%s' are invalid: %s"
-                                            .formatted(bucket, e.getMessage()))
-                            .initCause(e);
+            throw new ProblemException(
+                    "bad-backup: the properties of the bucket '%s' are invalid: %s"
+                            .formatted(bucket, e.getMessage()),
+                    e);
         }
     }
 
@@ -201,17 +201,15 @@ final class BucketRestore implements RestoreTarget {
             saved.put(STARTED, "");
         }
         KeySpacePath space = spaceOf(file);
+        Map<String, String> headers = cluster.headers(space);
         Outcomes outcomes = new Outcomes(space);
         BucketImport lines =
                 new BucketImport(
-                        ImportedLine.Target.forRestore(
-                                api,
-                                space,
-                                entry.target(),
-                                cluster.headers(space),
-                                addsOnlyMissing
-                                        ? ImportedLine.OtherValue.KEEP
-                                        : ImportedLine.OtherValue.KEEP_UNLESS_PARTIAL),
+                        new ImportedLine.Target(api, space, entry.target(), headers, headers)
+                                .keeping(
+                                        addsOnlyMissing
+                                                ? ImportedLine.OtherValue.KEEP
+                                                : ImportedLine.OtherValue.KEEP_UNLESS_PARTIAL),
                         List.of(),
                         true,
                         outcomes);

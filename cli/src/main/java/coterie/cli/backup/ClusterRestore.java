@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
+import org.apache.commons.io.function.IORunnable;
 
 /**
  * Runs a restore. It checks all targets and verifies all files before it changes anything, and
@@ -40,13 +41,7 @@ final class ClusterRestore {
      * @param addsOnlyMissing whether the targets may have data, which is kept
      * @param allowsOpen whether protected data may become readable without an access token
      */
-    record Options(boolean addsOnlyMissing, boolean restoresTokens, boolean allowsOpen) {
-        static final Options DEFAULT = new Options(false, false, false);
-    }
-
-    private interface Action {
-        void run() throws IOException;
-    }
+    record Options(boolean addsOnlyMissing, boolean restoresTokens, boolean allowsOpen) {}
 
     ClusterRestore(
             BackupStore store,
@@ -246,7 +241,7 @@ final class ClusterRestore {
         }
     }
 
-    private void repeat(String title, Action action) throws IOException {
+    private void repeat(String title, IORunnable action) throws IOException {
         var _ =
                 retry(
                         title,

@@ -6,7 +6,6 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import coterie.config.FileProblem;
 import coterie.storage.lmdb.DurableFile;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -24,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.commons.io.input.ProxyInputStream;
 
 /** A cluster backup in a directory. Only the owner can read what it creates. */
 record DirectoryStore(Path directory) implements BackupStore {
@@ -127,7 +127,13 @@ record DirectoryStore(Path directory) implements BackupStore {
     public InputStream open(String name) throws IOException {
         Path file = resolve(name);
         try {
-            return new NamedInputStream(file);
+            // The JDK's read errors do not name the file.
+            return new ProxyInputStream(Files.newInputStream(file)) {
+                @Override
+                protected void handleIOException(IOException e) throws IOException {
+                    throw failure("read", file, e);
+                }
+            };
         } catch (NoSuchFileException e) {
             throw new NoSuchFileException(file.toString(), null, FileProblem.reason(e));
         } catch (IOException e) {
@@ -193,31 +199,5 @@ record DirectoryStore(Path directory) implements BackupStore {
     private static IOException failure(String action, Path path, IOException cause) {
         return new IOException(
                 "cannot " + action + " " + path + ": " + FileProblem.reason(cause), cause);
-    }
-
-    /** The JDK's read errors do not name the file. */
-    private static final class NamedInputStream extends FilterInputStream {
-
-        private final Path file;
-
-        NamedInputStream(Path file) throws IOException {
-            super(Files.newInputStream(file));
-            this.file = file;
-        }
-
-        @Override
-        public int read() throws IOException {
-            byte[] buffer = new byte[1];
-            return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
-        }
-
-        @Override
-        public int read(byte[] bytes, int from, int length) throws IOException {
-            try {
-                return in.read(bytes, from, length);
-            } catch (IOException e) {
-                throw failure("read", file, e);
-            }
-        }
     }
 }

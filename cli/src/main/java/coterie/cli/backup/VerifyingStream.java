@@ -6,21 +6,22 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.NoSuchFileException;
+import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.function.LongConsumer;
+import org.apache.commons.io.input.ProxyInputStream;
 
 /**
  * Reads a file of a backup, and compares it with its entry in the manifest. The message of every
  * exception names the file.
  */
-final class VerifyingStream extends InputStream {
+final class VerifyingStream extends ProxyInputStream {
 
-    private final InputStream in;
     private final StoredFile file;
     private final String name;
     private final LongConsumer onBytes;
-    private final MessageDigest digest = ManifestJson.sha256();
+    private final MessageDigest digest;
     private long bytes;
 
     /** Thrown if the store fails, which says nothing about the file. */
@@ -37,7 +38,8 @@ final class VerifyingStream extends InputStream {
      * @param onBytes receives the length of each read
      */
     VerifyingStream(InputStream in, StoredFile file, String name, LongConsumer onBytes) {
-        this.in = in;
+        super(new DigestInputStream(in, ManifestJson.sha256()));
+        this.digest = ((DigestInputStream) this.in).getMessageDigest();
         this.file = file;
         this.name = name;
         this.onBytes = onBytes;
@@ -62,25 +64,16 @@ final class VerifyingStream extends InputStream {
     }
 
     @Override
-    public int read() throws IOException {
-        byte[] buffer = new byte[1];
-        return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
+    protected void handleIOException(IOException e) throws IOException {
+        throw unreadable(name, e);
     }
 
     @Override
-    public int read(byte[] buffer, int start, int length) throws IOException {
-        int count;
-        try {
-            count = in.read(buffer, start, length);
-        } catch (IOException e) {
-            throw unreadable(name, e);
-        }
+    protected void afterRead(int count) {
         if (count > 0) {
-            digest.update(buffer, start, count);
             bytes += count;
             onBytes.accept(count);
         }
-        return count;
     }
 
     /** Reads the rest of the file, and fails unless all of it is as the manifest says. */
@@ -98,10 +91,5 @@ final class VerifyingStream extends InputStream {
         if (!HexFormat.of().formatHex(digest.digest()).equals(file.sha256())) {
             throw new IOException(name + " is altered: its checksum does not match");
         }
-    }
-
-    @Override
-    public void close() throws IOException {
-        in.close();
     }
 }

@@ -62,12 +62,11 @@ public final class BatchCommand implements Subcommand {
                 results++;
             }
         } catch (IOException e) {
-            throw (ProblemException)
-                    new ProblemException(
-                                    "unreachable: the response ended after "
-                                            + results
-                                            + " results; the outcomes of the other requests are unknown")
-                            .initCause(e);
+            throw new ProblemException(
+                    "unreachable: the response ended after "
+                            + results
+                            + " results; the outcomes of the other requests are unknown",
+                    e);
         }
         if (failed > 0) {
             throw new ProblemException(

@@ -89,12 +89,11 @@ final class BackupExport implements BackupReader.ItemVisitor {
         ExportIndex.begin(
                         PLACEHOLDER_CLUSTER_ID,
                         ExportDocuments.allProperties(backups.metadata().buckets()),
-                        List.copyOf(files.keySet()))
-                .withTables(tables)
-                .withSource(
+                        tables,
                         backups.metadata().strong().fencingFloor(),
                         backups.metadata().isStrictByDefault(),
-                        anonymousAccess(backups.metadata().credentials()))
+                        anonymousAccess(backups.metadata().credentials()),
+                        files.keySet())
                 .save(directory, files.size(), null, 0);
         return keyCount;
     }

@@ -151,9 +151,7 @@ public final class BucketImport {
         } catch (ProblemException e) {
             recordFailure(recordIndex, e);
         } catch (CharConversionException e) {
-            ProblemException problem = new ProblemException("bad-line: " + e.getMessage());
-            problem.initCause(e);
-            recordFailure(recordIndex, problem);
+            recordFailure(recordIndex, new ProblemException("bad-line: " + e.getMessage(), e));
         }
     }
 

@@ -83,12 +83,15 @@ final class ClusterBuckets {
         return unreachableMembers;
     }
 
-    ExportIndex newExportIndex() {
-        return ExportIndex.begin(api.clusterId(), properties, parts.stream().toList())
-                .withSource(
-                        ClusterSetup.fencingFloorOf(api),
-                        defaultQuorum == DefaultQuorum.STRICT,
-                        AnonymousAccess.of(api));
+    ExportIndex newExportIndex(Map<String, TableDefinition> tables) {
+        return ExportIndex.begin(
+                api.clusterId(),
+                properties,
+                tables,
+                ClusterSetup.fencingFloorOf(api),
+                defaultQuorum == DefaultQuorum.STRICT,
+                AnonymousAccess.of(api),
+                parts);
     }
 
     private void addBucketsOf(ApiClient member) {

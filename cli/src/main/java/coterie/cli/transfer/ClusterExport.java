@@ -15,13 +15,13 @@ import coterie.replication.api.ReplicaCount;
 import coterie.storage.lmdb.OwnerOnly;
 import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.apache.commons.io.function.Uncheck;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the directory of {@code export-all} from a running cluster. A second run resumes. */
@@ -61,7 +61,7 @@ final class ClusterExport {
         omissions.remove(Omissions.Kind.UNLISTED_TABLES);
         omissions.remove(Omissions.Kind.LOST_DATA);
         api.membersWithLosses().forEach(id -> omissions.add(Omissions.Kind.LOST_DATA, id));
-        ExportIndex current = buckets.newExportIndex().withTables(fetchTables());
+        ExportIndex current = buckets.newExportIndex(fetchTables());
         ExportIndex export = previous == null ? current : previous.resumed(current, directory);
         buckets.unreachableMembers()
                 .forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
@@ -122,7 +122,7 @@ final class ClusterExport {
             file.truncate(resumes ? export.bytes() : 0);
             Consumer<List<String>> onPage =
                     keys ->
-                            unchecked(() -> {
+                            Uncheck.run(() -> {
                                 file.force(true);
                                 omissions.save();
                                 if (!keys.isEmpty()) {
@@ -134,7 +134,7 @@ final class ClusterExport {
 
             ExportCommand.Output output =
                     new ExportCommand.Output(
-                            bytes -> unchecked(() -> out.write(bytes)),
+                            bytes -> Uncheck.run(() -> out.write(bytes)),
                             resumes ? export.after() : null,
                             onPage,
                             key -> omissions.add(Omissions.Kind.DELETED_KEY, key));
@@ -256,17 +256,5 @@ final class ClusterExport {
                 part.space().path(part.bucket()) + "?limit=1",
                 KeyPages.completeListing(headers, r),
                 null);
-    }
-
-    private interface IoAction {
-        void run() throws IOException;
-    }
-
-    private static void unchecked(IoAction action) {
-        try {
-            action.run();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -153,46 +154,33 @@ public record ExportIndex(
         }
     }
 
+    /** Returns a new export of these parts, and of one for each table that has none. */
     public static ExportIndex begin(
-            String cluster, Map<String, JsonNode> properties, List<BucketPart> parts) {
-        return new ExportIndex(
-                cluster, properties, Map.of(), 0, false, null, parts, List.of(), null, 0);
-    }
-
-    ExportIndex withSource(
-            long floor, boolean isStrictByDefault, @Nullable AnonymousAccess anonymous) {
+            String cluster,
+            Map<String, JsonNode> properties,
+            Map<String, TableDefinition> tables,
+            long fencingFloor,
+            boolean isStrictByDefault,
+            @Nullable AnonymousAccess anonymous,
+            Collection<BucketPart> parts) {
         return new ExportIndex(
                 cluster,
                 properties,
                 tables,
-                floor,
+                fencingFloor,
                 isStrictByDefault,
                 anonymous == null ? null : anonymous.roles(),
-                parts,
-                lengths,
-                after,
-                bytes);
-    }
-
-    /** Returns a new export with the tables, and a part for each that has none. */
-    ExportIndex withTables(Map<String, TableDefinition> definitions) {
-        List<BucketPart> allParts =
-                Stream.concat(
-                                parts.stream(),
-                                definitions.keySet().stream().map(BucketPart::ofTable))
+                Stream.concat(parts.stream(), tables.keySet().stream().map(BucketPart::ofTable))
                         .distinct()
-                        .toList();
-        return new ExportIndex(
-                cluster,
-                properties,
-                definitions,
-                fencingFloor,
-                strictByDefault,
-                anonymousRoles,
-                allParts,
+                        .toList(),
                 List.of(),
                 null,
                 0);
+    }
+
+    public static ExportIndex begin(
+            String cluster, Map<String, JsonNode> properties, List<BucketPart> parts) {
+        return begin(cluster, properties, Map.of(), 0, false, null, parts);
     }
 
     /** Whether a finished part is a table. The file of one that was left out has no bytes. */

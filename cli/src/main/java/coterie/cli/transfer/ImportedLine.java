@@ -97,49 +97,29 @@ public record ImportedLine(
                     new CoverageWarning("earlier values may survive"));
         }
 
-        /** Returns a target in which no value is overwritten. */
-        public static Target forRestore(
-                ApiClient client,
-                KeySpacePath space,
-                String bucket,
-                Map<String, String> headers,
-                OtherValue otherValue) {
-            return new Target(client, space, bucket, headers, headers).keeping(otherValue);
-        }
-
         /** Returns a copy in which no value is overwritten. */
-        Target keeping(OtherValue kept) {
+        public Target keeping(OtherValue kept) {
             Map<String, String> headers = new LinkedHashMap<>(writeHeaders);
             if (space == KeySpacePath.STRONG) {
                 headers.put("If-None-Match", "*");
             }
+            return copy(space, readHeaders, headers, kept);
+        }
+
+        private Target copy(
+                KeySpacePath keys,
+                Map<String, String> reads,
+                Map<String, String> writes,
+                OtherValue other) {
             return new Target(
-                    client,
-                    space,
-                    bucket,
-                    readHeaders,
-                    headers,
-                    kept,
-                    properties,
-                    wholeKeys,
-                    warning);
+                    client, keys, bucket, reads, writes, other, properties, wholeKeys, warning);
         }
 
         /** Returns the same bucket's strong keys, to which no quorum applies. */
         Target forStrongKeys() {
             Map<String, String> headers = new LinkedHashMap<>(readHeaders);
             headers.keySet().retainAll(Set.of(ApiClient.TIMEOUT_HEADER));
-            Target strong =
-                    new Target(
-                            client,
-                            KeySpacePath.STRONG,
-                            bucket,
-                            headers,
-                            headers,
-                            otherValue,
-                            properties,
-                            wholeKeys,
-                            warning);
+            Target strong = copy(KeySpacePath.STRONG, headers, headers, otherValue);
             return isRestore() ? strong.keeping(otherValue) : strong;
         }
 

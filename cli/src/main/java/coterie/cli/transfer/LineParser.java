@@ -90,11 +90,6 @@ record LineParser(byte[] bytes, long lineNumber) {
     }
 
     private ProblemException badLine(String reason, @Nullable Exception cause) {
-        ProblemException problem =
-                new ProblemException("bad-line: line " + lineNumber + " " + reason);
-        if (cause != null) {
-            problem.initCause(cause);
-        }
-        return problem;
+        return new ProblemException("bad-line: line " + lineNumber + " " + reason, cause);
     }
 }

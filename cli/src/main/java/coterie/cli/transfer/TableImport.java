@@ -239,8 +239,7 @@ public final class TableImport implements AutoCloseable {
         try {
             json = ResponseJson.MAPPER.readTree(line.json());
         } catch (IOException e) {
-            throw (ProblemException)
-                    new ProblemException("bad-line: " + Json.reason(e)).initCause(e);
+            throw new ProblemException("bad-line: " + Json.reason(e), e);
         }
         if (json.size() != 1 || !json.has("Item")) {
             throw new ProblemException("bad-line: expected " + EXPECTED_FORMATS);

@@ -607,10 +607,13 @@ class RestoreAllTest {
 
             assertThatThrownBy(() ->
                             new ClusterRestore(store, manifest, all, none)
-                                    .run(target, work, ClusterRestore.Options.DEFAULT))
+                                    .run(
+                                            target,
+                                            work,
+                                            new ClusterRestore.Options(false, false, false)))
                     .hasMessageContainingAll("http-503", "bucket 'retried'", "again to resume");
             new ClusterRestore(store, manifest, all, none)
-                    .run(target, work, ClusterRestore.Options.DEFAULT);
+                    .run(target, work, new ClusterRestore.Options(false, false, false));
         }
         assertThat(failuresLeft.get()).isEqualTo(-1);
         assertThat(contents("retried", "--strong")).isEqualTo(parse(keys(0, 1)));
