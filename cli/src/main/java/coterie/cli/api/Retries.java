@@ -67,6 +67,7 @@ public final class Retries {
         Step<T, RuntimeException> attempt =
                 () -> {
                     if (!method.equals("GET") && target.startsWith("/v1/strong")) {
+                        // All attempts keep the id of the first.
                         named.putIfAbsent(ApiClient.REQUEST_ID_HEADER, tag.headerValue());
                     } else if (!method.equals("GET") && (isBatch || target.startsWith("/v1/kv/"))) {
                         named.put(AttemptTag.HEADER, tag.headerValue());

@@ -1,6 +1,7 @@
 package coterie.cli.node;
 
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.output.StandardOutput;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
@@ -13,10 +14,7 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "bootstrap",
@@ -41,10 +39,6 @@ public final class BootstrapCommand implements Subcommand {
                     Setting.CLUSTER,
                     Setting.PARTITIONS,
                     Setting.STORAGE_SHARDS);
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Mixin private final NodeOptions node = new NodeOptions();
 
@@ -81,8 +75,7 @@ public final class BootstrapCommand implements Subcommand {
 
     private void requireNoStandingCluster(SettingSources sources) {
         if (sources.has(Setting.CLUSTER)) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "replace 'cluster' ("
                             + sources.origin(Setting.CLUSTER)
                             + ") with 'peer', or 'serve' would bootstrap again on an empty disk");

@@ -2,6 +2,7 @@ package coterie.cli.node;
 
 import coterie.cli.command.ExitStatus;
 import coterie.cli.command.Subcommand;
+import coterie.cli.command.UsageException;
 import coterie.cli.output.StandardOutput;
 import coterie.config.FileProblem;
 import coterie.config.Setting;
@@ -29,10 +30,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 @Command(
         name = "dev",
@@ -52,10 +50,6 @@ public final class DevCommand implements Subcommand {
 
     private static final int MAX_NODES = 64;
     private static final int MAX_PORT = 65_535;
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec command;
 
     @Option(
             names = "--nodes",
@@ -168,24 +162,20 @@ public final class DevCommand implements Subcommand {
 
     private void validateSize() {
         if (nodes < 1 || nodes > MAX_NODES) {
-            throw new ParameterException(
-                    command.commandLine(), "--nodes '" + nodes + "' is not from 1 to " + MAX_NODES);
+            throw new UsageException("--nodes '" + nodes + "' is not from 1 to " + MAX_NODES);
         }
         if (regions < 1 || regions > Ring.MAX_REGIONS) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "--regions '" + regions + "' is not from 1 to " + Ring.MAX_REGIONS);
         }
         int minNodes = BucketProperties.DEFAULT.n();
         if (regions > 1 && (nodes < minNodes || nodes * regions > MAX_NODES)) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "--nodes '%s' is not from %s to %s, as %s regions need"
                             .formatted(nodes, minNodes, MAX_NODES / regions, regions));
         }
         if (httpPort < 0 || httpPort + nodes * regions - 1 > MAX_PORT) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "--http-port '"
                             + httpPort
                             + "' does not leave a port for each node; the highest port is "
@@ -197,7 +187,7 @@ public final class DevCommand implements Subcommand {
         try {
             return DevPrompt.parseDelay(wanDelay);
         } catch (IllegalArgumentException e) {
-            throw new ParameterException(command.commandLine(), "--wan-delay " + e.getMessage());
+            throw new UsageException("--wan-delay " + e.getMessage());
         }
     }
 
@@ -219,8 +209,7 @@ public final class DevCommand implements Subcommand {
         try {
             return Files.createTempDirectory("coterie-dev-");
         } catch (IOException e) {
-            throw new ParameterException(
-                    command.commandLine(),
+            throw new UsageException(
                     "cannot create a temporary directory ("
                             + FileProblem.reason(e)
                             + "): choose a directory with --data",

@@ -107,14 +107,9 @@ public final class ExportLine {
      * A parsed object document: the API's JSON representation of a key and its siblings.
      *
      * @param key the percent-encoded key, or null if absent
-     * @param context the opaque context, or null if absent
      * @param isStrong whether it has a version, as only strong keys do
      */
-    public record Document(
-            @Nullable String key,
-            @Nullable String context,
-            List<ImportValue> siblings,
-            boolean isStrong) {}
+    public record Document(@Nullable String key, List<ImportValue> siblings, boolean isStrong) {}
 
     /** Returns the percent-encoded key of an object document. */
     public static String keyOf(byte[] document) {
@@ -192,7 +187,6 @@ public final class ExportLine {
     public static @Nullable Document read(byte[] document, boolean keepsWhitespace)
             throws IOException {
         String key = null;
-        String context = null;
         List<ImportValue> siblings = null;
         boolean isStrong = false;
         try (JsonParser parser = FACTORY.createParser(document)) {
@@ -204,8 +198,6 @@ public final class ExportLine {
                 JsonToken value = parser.nextToken();
                 if (name.equals("key") && value == JsonToken.VALUE_STRING) {
                     key = parser.getText();
-                } else if (name.equals("context") && value == JsonToken.VALUE_STRING) {
-                    context = parser.getText();
                 } else if (name.equals("version") && value == JsonToken.VALUE_STRING) {
                     isStrong = true;
                 } else if (name.equals("siblings") && value == JsonToken.START_ARRAY) {
@@ -218,7 +210,7 @@ public final class ExportLine {
                 throw new IOException("unexpected text follows the JSON object");
             }
         }
-        return siblings == null ? null : new Document(key, context, siblings, isStrong);
+        return siblings == null ? null : new Document(key, siblings, isStrong);
     }
 
     private static List<ImportValue> siblings(
