@@ -2,8 +2,12 @@ package coterie.cli.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.AdminDocuments;
+import coterie.cli.api.ResponseJson;
 import coterie.http.document.NodeDocument;
+import coterie.replication.api.Losses;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
@@ -11,9 +15,16 @@ class ReplicationBacklogTest {
 
     private final ReplicationBacklog backlog = new ReplicationBacklog();
 
+    /** Adds the sections that every node sends, unless the test gives them. */
     private void add(String id, String node) {
+        ObjectNode document =
+                (ObjectNode) ResponseJson.parse(node.getBytes(StandardCharsets.UTF_8));
+        document.withObjectProperty("strong");
+        document.withObjectProperty("scrub").set("lost", new JsonMapper().valueToTree(Losses.NONE));
         backlog.add(
-                id, AdminDocuments.read(node.getBytes(StandardCharsets.UTF_8), NodeDocument.class));
+                id,
+                AdminDocuments.read(
+                        document.toString().getBytes(StandardCharsets.UTF_8), NodeDocument.class));
     }
 
     @Test
@@ -74,7 +85,7 @@ class ReplicationBacklogTest {
     }
 
     @Test
-    void nodesOfOlderAndNewerVersionsAreShownTogether() {
+    void unknownFieldsOfANewerNodeAreIgnored() {
         add("n1", "{\"antiEntropy\":{}}");
         add(
                 "n2",
@@ -83,7 +94,7 @@ class ReplicationBacklogTest {
 
         assertThat(String.join("\n", backlog.lines()))
                 .containsPattern(
-                        "n1( +-){7}\nn2 +7 +0 +0 +0 +5 +0 +0\nn2 finds too few replicas of 3 ");
+                        "n1( +0){7}\nn2 +7 +0 +0 +0 +5 +0 +0\nn2 finds too few replicas of 3 ");
     }
 
     @Test
