@@ -206,7 +206,6 @@ class DirectoryRollbackTest {
         assertThat(cluster.count(Event.DATA_DIRECTORY_ROLLED_BACK)).isEqualTo(1);
     }
 
-    /** Peers that run an older version never reply. */
     @Test
     void nodeBecomesVerifiedAfterTimeoutWhenPeersDoNotReply() {
         cluster.setMessageFilter((_, message) -> !(message instanceof WitnessReply));

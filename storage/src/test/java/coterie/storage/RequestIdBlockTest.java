@@ -9,7 +9,7 @@ import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.CounterFolding;
 import coterie.storage.map.CounterSubtotalVersion;
-import coterie.storage.map.IdBlock;
+import coterie.storage.map.IdSpace;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
@@ -120,15 +120,6 @@ class RequestIdBlockTest {
     }
 
     @Test
-    void noBlockIsWrittenWhileAMemberMayNotReadIt() {
-        a.maxSingleIds = MapWrite.NO_BLOCKS;
-        fillSingleIds();
-        a.increment("id", 1);
-
-        assertThat(a.siblings().values()).allMatch(sibling -> IdBlock.of(sibling) == null);
-    }
-
-    @Test
     void idsAtTheirByteLimitBlockOnlyNewIds() {
         IntFunction<Change> increment =
                 i ->
@@ -151,13 +142,24 @@ class RequestIdBlockTest {
 
     @Test
     void idsAtTheirEntryLimitLeaveRoomForAFullMap() {
-        a.maxSingleIds = MapWrite.NO_BLOCKS;
-        a.update(addingEntries(i -> MapEntry.counter("n" + i, "id", 1)));
+        // Short ids of a small map reach the limit on entries before that on bytes.
+        int maxBytes = 110_000;
+        int maxEntries = IdSpace.of(maxBytes).maxEntries();
+        a.maxSingleIds = Integer.MAX_VALUE;
+        for (int id = 0; id < maxEntries / MapUpdate.MAX_ENTRIES; id++) {
+            String text = "" + id;
+            MapUpdate ids = addingEntries(i -> MapEntry.counter("" + i, text, 1));
+            assertThat(a.update(limitedTo(maxBytes, ids))).isInstanceOf(Change.Store.class);
+        }
 
-        assertThat(a.update(adding(MapEntry.counter("n0", "next", 1))))
-                .isEqualTo(new Change.TooManySiblings(MapUpdate.MAX_ENTRIES));
+        assertThat(a.update(limitedTo(maxBytes, adding(MapEntry.counter("0", "next", 1)))))
+                .isEqualTo(new Change.TooManySiblings(maxEntries));
         assertThat(a.update(addingEntries(i -> MapEntry.flag("f" + i))))
                 .isInstanceOf(Change.Store.class);
+    }
+
+    private static MapUpdate limitedTo(int maxBytes, MapUpdate update) {
+        return new MapUpdate(update.added(), List.of(), List.of(), maxBytes);
     }
 
     @Test

@@ -253,7 +253,7 @@ final class ResendHistory {
                     3,
                     nowMillis,
                     nowMillis,
-                    MapWrite.NO_BLOCKS,
+                    MapUpdate.MAX_ENTRIES,
                     attempt,
                     true);
         }

@@ -129,7 +129,7 @@ class ResendLawsTest {
                                             3,
                                             now,
                                             now,
-                                            MapWrite.NO_BLOCKS,
+                                            MapUpdate.MAX_ENTRIES,
                                             new Attempt(7, number),
                                             true)))
                     .isInstanceOf(Change.Store.class);

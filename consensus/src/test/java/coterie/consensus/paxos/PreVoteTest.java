@@ -138,7 +138,7 @@ class PreVoteTest {
     }
 
     @Test
-    void theRejectionOfAnOlderReleaseIsNoSupport() {
+    void aRejectionIsNoSupport() {
         fixture.peersSupportPreVotes = false;
         fixture.advanceMillis(5_000)
                 .receive(

@@ -8,6 +8,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.CommandResult;
+import coterie.replication.migration.StoredMetadata;
 import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.rollback.RunHistory;
 import coterie.replication.shard.Event;
@@ -224,10 +225,13 @@ public final class ScriptedCluster {
         running.node.start();
     }
 
-    /** Commits a node's own proposals at once, unless it is isolated or there is no leader. */
+    /** Commits a node's own proposals at once, if the metadata log could commit them. */
     private ProposalResult decide(NodeId proposer, Command command) {
         if (!hasLeader || isolated.contains(proposer)) {
             return new ProposalResult.NotCommitted("there is no leader");
+        }
+        if (metadata.needsMigration()) {
+            return new ProposalResult.NotCommitted("the cluster does not serve yet");
         }
         RingChangeResult.Rejected rejection = metadata.apply(command).rejection();
         if (rejection != null) {
@@ -435,12 +439,20 @@ public final class ScriptedCluster {
 
     /** Applies a command to the cluster metadata, and passes the result to all running nodes. */
     public void applyMetadata(Command command) {
-        CommandResult applied = metadata.apply(command);
+        CommandResult applied = StoredMetadata.apply(metadata, command);
         if (applied.rejection() != null) {
             throw new IllegalArgumentException(command + ": " + applied.rejection());
         }
         metadata = applied.state();
         runningNodes.values().forEach(running -> running.node.adopt(metadata));
+    }
+
+    /** Replaces the metadata, which no running node could follow. */
+    public void replaceMetadata(ClusterMetadata replacement) {
+        if (!runningNodes.isEmpty()) {
+            throw new IllegalStateException(runningNodes.keySet() + " are running");
+        }
+        metadata = replacement;
     }
 
     /** Makes the upgrade final, whether or not hints remain. */

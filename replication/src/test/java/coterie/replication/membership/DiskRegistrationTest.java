@@ -107,26 +107,6 @@ class DiskRegistrationTest {
                 .doesNotContain(Epoch.FIRST);
     }
 
-    /** An older version would skip the first command, and then fail to read the next snapshot. */
-    @Test
-    void onlyFirstRegistrationWaitsForAllMembersToSupportStrongKeys() {
-        RingTestCluster cluster = bootstrappedCluster(3);
-        cluster.allSupportStrongKeys = false;
-        cluster.replaceDisk(N2, 5);
-        cluster.advanceNanos(60 * SECOND);
-        assertThat(state(cluster, N1).strong().disks()).isEmpty();
-
-        cluster.allSupportStrongKeys = true;
-        assertThat(cluster.node(N2).registration.requestStrongKeys()).isTrue();
-        cluster.advanceNanos(SECOND);
-        assertThat(isRegistered(cluster, N2)).isTrue();
-
-        cluster.allSupportStrongKeys = false;
-        cluster.replaceDisk(N3, 7);
-        cluster.advanceNanos(SECOND);
-        assertThat(isRegistered(cluster, N3)).isTrue();
-    }
-
     @Test
     void diskIsRegisteredAgainAfterDelayedCommandRestoresOldId() {
         RingTestCluster cluster = bootstrappedCluster(3);
@@ -181,7 +161,7 @@ class DiskRegistrationTest {
         assertThat(state(cluster, N1).strong().replicaCount()).isEqualTo(3);
         assertThat(state(cluster, N1).strong().isInUse()).isFalse();
 
-        assertThat(cluster.node(N2).registration.requestStrongKeys()).isTrue();
+        cluster.node(N2).registration.requestStrongKeys();
         cluster.advanceNanos(SECOND);
 
         assertThat(state(cluster, N1).strong().disks()).containsOnlyKeys(N1, N2, N3);

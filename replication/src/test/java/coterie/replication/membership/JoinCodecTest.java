@@ -113,11 +113,10 @@ class JoinCodecTest {
     }
 
     @Test
-    void malformedRequestIsRejected() throws MalformedException {
+    void malformedRequestIsRejected() {
         byte[] encoded = JoinCodec.encode(MINIMAL_REQUEST);
-        byte[] firstReleaseBytes = Arrays.copyOf(encoded, encoded.length - 1);
-        assertThat(JoinCodec.decodeRequest(firstReleaseBytes).newestMetadataFormat()).isEqualTo(1);
-        for (int length = 0; length < firstReleaseBytes.length; length++) {
+
+        for (int length = 0; length < encoded.length; length++) {
             byte[] truncated = Arrays.copyOf(encoded, length);
             assertThatExceptionOfType(MalformedException.class)
                     .isThrownBy(() -> JoinCodec.decodeRequest(truncated));

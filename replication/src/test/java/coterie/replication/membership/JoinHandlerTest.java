@@ -18,6 +18,7 @@ import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.migration.StoredMetadata;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests join requests against a fake metadata log. */
 class JoinHandlerTest {
@@ -331,31 +333,42 @@ class JoinHandlerTest {
         assertThat(responses).hasSize(1).first().isInstanceOf(Rejected.class);
     }
 
-    @Test
-    void firstReleaseNodeJoinsOnlyIfItCanReadMetadataFormat() {
-        JoinRequest baseRequest = request(N4, 4, 1);
-        JoinRequest oldVersionRequest =
-                new JoinRequest(
-                        baseRequest.member(),
-                        baseRequest.address(),
-                        null,
-                        null,
-                        baseRequest.formats(),
-                        1,
-                        false,
-                        null);
-        metadata = metadata.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state();
-        assertRejected(
-                oldVersionRequest,
-                Reason.OTHER_FORMAT,
-                "n4 supports cluster metadata up to format 1");
+    private static JoinRequest ofRelease(ClusterVersion release) {
+        JoinRequest request = request(N4, 4, 1);
+        return new JoinRequest(
+                request.member(),
+                request.address(),
+                null,
+                null,
+                request.formats(),
+                release.metadataFormat(),
+                false,
+                null);
+    }
 
-        metadata = initial().apply(new Command.SetDisk(new NodeId("n1"), 1)).state();
-        assertRejected(oldVersionRequest, Reason.OTHER_FORMAT, "the cluster uses format 3");
+    /** Even a node that can read old metadata could not follow its migration. */
+    @ParameterizedTest
+    @EnumSource(to = "V0_8")
+    void releaseBefore090CannotJoin(ClusterVersion release) {
+        for (ClusterMetadata state : List.of(initial(), StoredMetadata.atBootstrap(initial()))) {
+            metadata = state;
+            assertRejected(
+                    ofRelease(release),
+                    Reason.OTHER_FORMAT,
+                    "n4 supports cluster metadata up to format " + release.metadataFormat(),
+                    "the cluster needs format 11; upgrade the node");
+        }
+        assertThat(proposed).isEmpty();
+    }
+
+    @Test
+    void lastReleaseJoinsUntilTheUpgradeIsFinal() {
+        JoinRequest request = ofRelease(ClusterVersion.PREVIOUS);
+        metadata = initial().upgradedTo(ClusterVersion.LATEST);
+        assertRejected(request, Reason.OTHER_FORMAT, "the cluster needs format 12");
 
         metadata = initial();
-
-        assertThat(send(oldVersionRequest)).isInstanceOf(JoinResponse.Joined.class);
+        assertThat(send(request)).isInstanceOf(JoinResponse.Joined.class);
     }
 
     @Test
@@ -434,8 +447,7 @@ class JoinHandlerTest {
     }
 
     @Test
-    void regionWaitsForTheUpgradeAndIsNotIgnoredByEarlierReleases() {
-        assertRejected(inRegion(4, "east", 0, null), Reason.NOT_COMMITTED, "the region east");
+    void joinOutsideTheHomeRegionHasItsOwnFormat() {
         assertThat(JoinCodec.encode(inRegion(4, "east", 0, null))[0])
                 .isNotEqualTo((byte) JoinCodec.FORMAT);
         assertThat(JoinCodec.encode(inRegion(4, "home", 0, null))[0])
@@ -444,7 +456,7 @@ class JoinHandlerTest {
 
     @Test
     void invalidJoinsOfAClusterWithRegionsAreRejectedByName() {
-        metadata = metadata.upgradedTo(ClusterVersion.V0_4);
+
         assertRejected(inRegion(4, "east", 1, null), Reason.REJECTED, "east would have 1 members");
         assertRejected(
                 inRegion(4, "east", 1, N2),

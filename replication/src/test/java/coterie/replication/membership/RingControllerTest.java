@@ -543,13 +543,11 @@ class RingControllerTest {
             var proposals =
                     new StartupProposals(node, runningNode.metadataLog, runningNode.environment);
             proposals.proposeZone("zone-" + node);
-            proposals.proposeClusterId(
-                    ClusterId.of(List.of(node), 1), () -> cluster.isolatedNodes.isEmpty());
+            proposals.proposeClusterId(ClusterId.of(List.of(node), 1));
         });
         new StartupProposals(N3, cluster.node(N3).metadataLog, cluster.node(N3).environment)
                 .proposeAddress(address);
         cluster.advanceNanos(60 * SECOND);
-        assertThat(cluster.node(N1).metadataLog.state().id()).isNull();
 
         cluster.isolatedNodes.clear();
         cluster.advanceNanos(120 * SECOND);

@@ -6,9 +6,9 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.membership.metadata.MemberAddress;
-import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.membership.paxos.DurableStateCodec;
 import coterie.replication.membership.paxos.PaxosLog;
+import coterie.replication.migration.StoredMetadata;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.testkit.Frames;
 import coterie.replication.testkit.Network;
@@ -37,6 +37,7 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 
 /**
  * Simulates ring changes. Each node runs a real metadata log and {@link RingController}, with a
@@ -78,9 +79,24 @@ final class RingTestCluster {
 
     boolean areFetchesStalled;
     boolean areHandoversStalled;
-    boolean allSupportStrongKeys = true;
+
+    /** See {@link MetadataLogListener#mayUpgrade}. */
+    boolean mayUpgrade = true;
+
+    /** See {@link MetadataLogListener#mayMigrate}. */
+    boolean mayMigrate = true;
+
+    /** The nodes that act like the last release, which knows no migration. */
+    final Set<NodeId> onLastRelease = new TreeSet<>();
 
     RingTestCluster(long seed, int initialMembers) {
+        this(seed, initialMembers, UnaryOperator.identity());
+    }
+
+    /**
+     * @param history turns the metadata of a new cluster into that with which the nodes start
+     */
+    RingTestCluster(long seed, int initialMembers, UnaryOperator<ClusterMetadata> history) {
         this.random = new SplittableRandom(seed);
         this.network = new Network(time, random);
         this.isolatedNodes = network.isolated();
@@ -95,6 +111,7 @@ final class RingTestCluster {
                         Map.of(
                                 nodes.getLast(),
                                 new MemberAddress(new HostPort("old", 9101), null)));
+        initial = history.apply(initial);
         membershipHistory.add(initial.membership());
         for (NodeId node : nodes) {
             disks.put(
@@ -193,7 +210,7 @@ final class RingTestCluster {
         RingTestNode runningNode = runningNodes.get(node);
         if (runningNode != null) {
             runningNode.registration.onDiskId(id);
-            boolean _ = runningNode.registration.requestStrongKeys();
+            runningNode.registration.requestStrongKeys();
         }
     }
 
@@ -341,7 +358,7 @@ final class RingTestCluster {
             RingTestNode runningNode = runningNodes.get(node);
             ClusterMetadata state = runningNode == null ? null : runningNode.metadataLog.state();
             if (runningNode != null && state != null) {
-                byte[] bytes = MetadataCodec.encode(state);
+                byte[] bytes = StoredMetadata.encode(state);
                 expected = expected == null ? bytes : expected;
                 if (!Arrays.equals(expected, bytes)
                         || !runningNode.epoch().equals(membership.epoch())) {

@@ -64,9 +64,7 @@ final class RingTestNode implements MetadataLogListener, RingPort {
                                 cluster.leaseNanos.getOrDefault(
                                         self, RingTestCluster.SETTINGS.leaseNanos()),
                                 RingTestCluster.SETTINGS.voters()));
-        this.registration =
-                new DiskRegistration(
-                        self, metadataLog, environment, 3, () -> cluster.allSupportStrongKeys);
+        this.registration = new DiskRegistration(self, metadataLog, environment, 3);
         this.adoptedMetadata = metadataLog.state();
     }
 
@@ -168,7 +166,7 @@ final class RingTestNode implements MetadataLogListener, RingPort {
 
     @Override
     public @Nullable TransferStatus transfers() {
-        if (adoptedMetadata == null) {
+        if (adoptedMetadata == null || adoptedMetadata.needsMigration()) {
             return null;
         }
         PendingRingChange change = membership().pendingChange();
@@ -229,6 +227,21 @@ final class RingTestNode implements MetadataLogListener, RingPort {
     @Override
     public ClusterClock clock() {
         return clock;
+    }
+
+    @Override
+    public boolean mayUpgrade() {
+        return cluster.mayUpgrade && cluster.onLastRelease.isEmpty();
+    }
+
+    @Override
+    public boolean mayMigrate() {
+        return cluster.mayMigrate && runsLatestVersion(self);
+    }
+
+    @Override
+    public boolean runsLatestVersion(NodeId member) {
+        return !cluster.onLastRelease.contains(member);
     }
 
     @Override

@@ -21,7 +21,6 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.scan.PrefixDelete;
 import coterie.replication.testkit.ScriptedCluster;
@@ -190,7 +189,7 @@ class OtherQuorumsTest {
     @ParameterizedTest
     @CsvSource({"1, true", "2, false"})
     void prefixDeleteIsPartialOnlyWithoutTheEarlierOverlap(int earlierN, boolean isPartial) {
-        cluster = new ScriptedCluster(3, 4, ClusterVersion.V0_9);
+        cluster = new ScriptedCluster(3, 4);
         cluster.applyMetadata(new Command.SetStrongCopies(3));
         cluster.advanceMillis(10_000);
         configure(earlierN, earlierN, earlierN, Quorum.Kind.SLOPPY, false);

@@ -9,7 +9,6 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumChange;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.HintSettings;
 import coterie.replication.shard.RepairSettings;
@@ -33,7 +32,6 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -219,20 +217,18 @@ class OutageTest {
                 .isEqualTo(Outage.Obstacle.TOO_FEW_NODES);
     }
 
-    /** Before that version, the change would never end. */
-    @ParameterizedTest
-    @CsvSource({"V0_6,", "V0_7, TOO_FEW_PRIMARIES"})
-    void duringAChangeOfNAStrictWriteAlsoNeedsTheEarlierReplicas(
-            ClusterVersion version, Outage.@Nullable Obstacle obstacle) {
+    @Test
+    void duringAChangeOfNAStrictWriteAlsoNeedsTheEarlierReplicas() {
         Ring ring = ring(3, 1);
         BucketProperties raised = bucket(3, 2, Quorum.Kind.STRICT);
         QuorumChange change = QuorumChange.between(bucket(1, 1, Quorum.Kind.STRICT), raised);
         Outage outage =
-                new Outage(ClusterMetadata.initial(ring).upgradedTo(version), ids(ring), true)
+                new Outage(ClusterMetadata.initial(ring), ids(ring), true)
                         .without(ring.preferenceList(PARTITION, 1).primaries());
 
         assertThat(outage.toWrite(raised, PARTITION)).isNull();
-        assertThat(outage.toWrite(raised.withQuorumChange(change), PARTITION)).isEqualTo(obstacle);
+        assertThat(outage.toWrite(raised.withQuorumChange(change), PARTITION))
+                .isEqualTo(Outage.Obstacle.TOO_FEW_PRIMARIES);
     }
 
     @ParameterizedTest

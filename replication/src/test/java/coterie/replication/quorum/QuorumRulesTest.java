@@ -57,7 +57,7 @@ class QuorumRulesTest {
         }
 
         QuorumRules rules(BucketProperties bucket) {
-            return new QuorumRules(bucket, members, true, false);
+            return new QuorumRules(bucket, members, false);
         }
 
         /** The sets of nodes, as bits, with whose responses the request succeeds. */
@@ -221,7 +221,7 @@ class QuorumRulesTest {
                         new ReplicaCount.Exactly(w),
                         Quorum.Kind.SLOPPY,
                         BucketProperties.Conflict.SIBLINGS);
-        QuorumRules rules = new QuorumRules(bucket, members, true, requestedN != null);
+        QuorumRules rules = new QuorumRules(bucket, members, requestedN != null);
         ListRequest listing = new ListRequest("b", new byte[0], null, 1, requestedN, null, kind, 1);
 
         assertThat(rules.minR(listing).isOne()).isTrue();

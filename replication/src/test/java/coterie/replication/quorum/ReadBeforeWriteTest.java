@@ -10,7 +10,6 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.Message;
@@ -27,7 +26,6 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deletes, overwrites and touches through n1, which has missed the value that n2 and n3 store. */
@@ -37,7 +35,7 @@ class ReadBeforeWriteTest {
     private static final Content OLD = new Content("a/b", new byte[] {1});
     private static final Content NEW = new Content("a/b", new byte[] {2});
 
-    private ScriptedCluster cluster = new ScriptedCluster(3, 4);
+    private final ScriptedCluster cluster = new ScriptedCluster(3, 4);
 
     @BeforeEach
     void storeOldValue() {
@@ -123,17 +121,14 @@ class ReadBeforeWriteTest {
         assertThat(storedValues()).containsExactlyInAnyOrder(NEW, other);
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"V0_4", "V0_5"})
-    void touchKeepsTheDotOnceTheUpgradeIsFinal(ClusterVersion version) {
-        cluster = new ScriptedCluster(3, 4, version);
-        storeOldValue();
+    @Test
+    void touchKeepsTheDot() {
 
         write(put(OLD).withAction(new KeyWrite.Touch(Value.MAX_EXPIRY_MILLIS)));
 
         assertThat(storedValues()).containsExactly(OLD.expiringAt(Value.MAX_EXPIRY_MILLIS));
         assertThat(cluster.readLocal("n2", KEY).siblings().values().getFirst().isTouched())
-                .isEqualTo(version == ClusterVersion.V0_5);
+                .isTrue();
     }
 
     @Test

@@ -63,7 +63,7 @@ class ReadRepliesTest {
     }
 
     @Test
-    void wholeRecordOfAnOlderNodeAgreesWithTheMarkersOfANewerOne() {
+    void wholeLocalRecordAgreesWithTheMarkersOfAPeer() {
         replies = new ReadReplies(true);
         add(A, NEW.onlyExpiryMarkers());
         add(B, NEW);

@@ -8,7 +8,6 @@ import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.WriteOptions;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.ScriptedCluster;
@@ -28,6 +27,7 @@ import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -41,7 +41,7 @@ class ResentWritesTest {
     private static final KeyWrite PUT = new KeyWrite.Store(new Content("a/b", new byte[] {1}));
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
 
-    private final ScriptedCluster cluster = new ScriptedCluster(4, 4, ClusterVersion.V0_6);
+    private final ScriptedCluster cluster = new ScriptedCluster(4, 4);
     private final List<String> nodes =
             ScriptedCluster.primaries(cluster.membership().ring(), KEY, 4).stream()
                     .map(NodeId::value)
@@ -53,12 +53,11 @@ class ResentWritesTest {
         OVERWRITE,
         LAST_WRITE_WINS,
         INCREMENT,
-        REMOVAL,
-        BEFORE_UPGRADE
+        REMOVAL
     }
 
-    private void start(ClusterVersion version) {
-        cluster.upgrade(version);
+    @BeforeEach
+    void awaitStartup() {
         cluster.advanceMillis(10_000);
     }
 
@@ -90,7 +89,6 @@ class ResentWritesTest {
 
     @Test
     void resendReplacesEarlierAttemptsAndRejectsLateOnes() {
-        start(ClusterVersion.V0_7);
         send(request(PUT, 7, 1));
         send(request(PUT, 8, 1));
 
@@ -107,7 +105,6 @@ class ResentWritesTest {
     @ParameterizedTest
     @EnumSource
     void otherWritesIgnoreTheAttempt(Ignoring write) {
-        start(write == Ignoring.BEFORE_UPGRADE ? ClusterVersion.V0_6 : ClusterVersion.V0_7);
         BucketProperties defaults = BucketProperties.DEFAULT;
         if (write == Ignoring.LAST_WRITE_WINS) {
             cluster.applyMetadata(
@@ -133,7 +130,7 @@ class ResentWritesTest {
                     case REMOVAL ->
                             new KeyWrite.UpdateMap(
                                     new MapUpdate(List.of(), List.of(), List.of("f"), 1 << 20));
-                    case OVERWRITE, LAST_WRITE_WINS, BEFORE_UPGRADE -> PUT;
+                    case OVERWRITE, LAST_WRITE_WINS -> PUT;
                 };
 
         assertThat(send(request(action, 7, 2).withOverwrite(write == Ignoring.OVERWRITE)))
@@ -145,7 +142,6 @@ class ResentWritesTest {
 
     @Test
     void fullContextTakesNoNewCancellationButExtendsOneThatItHas() {
-        start(ClusterVersion.V0_7);
         for (int id = 1; id <= 100; id++) {
             assertThat(send(request(PUT, -id, 2).withContext(stored().context(), null)))
                     .isInstanceOf(WriteOutcome.Written.class);
@@ -165,7 +161,6 @@ class ResentWritesTest {
 
     @Test
     void tagsOfAFullMapSurviveACrashAndItsResendNeedsNoRoom() {
-        start(ClusterVersion.V0_7);
         send(
                 request(
                         adding(
@@ -193,7 +188,6 @@ class ResentWritesTest {
 
     @Test
     void deleteCoversWhatARecordWithoutSiblingsHasReplaced() {
-        start(ClusterVersion.V0_7);
         CausalContext replaced = ShardFixture.siblingsWithCounter(1, Tombstone.TOMBSTONE).context();
 
         nodes.subList(0, 3)
@@ -211,7 +205,6 @@ class ResentWritesTest {
 
     @Test
     void resendToALargeMapSendsNoPatchEvenIfItsFirstAttemptNeverArrived() {
-        start(ClusterVersion.V0_7);
         send(
                 request(
                         adding(

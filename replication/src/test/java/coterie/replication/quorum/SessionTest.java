@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
-import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum.Kind;
@@ -15,7 +14,6 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.testkit.ScriptedCluster;
@@ -225,15 +223,11 @@ class SessionTest {
     }
 
     @Test
-    void earlierNIsRecordedOnlyOnceAllMembersSupportIt() throws MalformedException {
+    void earlierNAndItsClearingAreStored() throws MalformedException {
         configureBucket(5, Conflict.SIBLINGS, false);
         configureBucket(2, Conflict.SIBLINGS, false);
         ClusterMetadata metadata = cluster.node("n1").metadata();
         BucketProperties twoReplicas = metadata.bucket("b").withQuorumChange(QuorumChange.NONE);
-        ClusterMetadata beforeUpgrade =
-                ClusterMetadata.initial(cluster.membership().ring())
-                        .apply(new Command.SetBucket("b", twoReplicas))
-                        .state();
         Command clearEarlierN = new Command.SetBucket("b", twoReplicas, true);
 
         assertThat(
@@ -242,31 +236,9 @@ class SessionTest {
                                 .earlierN()
                                 .values())
                 .containsExactly(3, 5);
-        assertThat(beforeUpgrade.bucket("b")).isEqualTo(twoReplicas);
+
         assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(clearEarlierN)))
                 .isEqualTo(clearEarlierN);
-    }
-
-    @Test
-    void sessionWriteWaitsUntilTheClusterSupportsSessions() {
-        ScriptedCluster beforeUpgrade = new ScriptedCluster(3, 4, ClusterVersion.V0_1);
-        List<WriteOutcome> outcomes = new ArrayList<>();
-        beforeUpgrade.advanceMillis(2_000);
-        beforeUpgrade
-                .node("n1")
-                .ordinaryKeys()
-                .put(putRequest("early", Kind.SESSION), outcomes::add);
-        beforeUpgrade.advanceMillis(250);
-        beforeUpgrade
-                .node("n1")
-                .ordinaryKeys()
-                .put(putRequest("in time", Kind.SESSION), outcomes::add);
-        beforeUpgrade.advanceMillis(50);
-        beforeUpgrade.applyMetadata(new Command.SetStrongCopies(3));
-        beforeUpgrade.advanceMillis(200);
-
-        assertThat(outcomes)
-                .hasExactlyElementsOfTypes(Failure.NotReady.class, WriteOutcome.Written.class);
     }
 
     @Test

@@ -132,7 +132,6 @@ class BulkRepairTest {
         assertThat(fixture.sentBy(ShardFixture.N1, RepairRequest.FetchRecords.class)).isEmpty();
     }
 
-    /** Release 0.1.0 serves pages only during a ring change. */
     @Test
     void sessionFallsBackToKeyListingsWhenThePeerRejectsAPageFetch() {
         ShardFixture fixture = afterEmptyStart(UNLIMITED_BUDGET, _ -> true);

@@ -8,7 +8,6 @@ import coterie.replication.shard.Event;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.MessageCodec;
-import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
@@ -201,15 +200,6 @@ class CollectionRepairTest {
             }
             return true;
         });
-    }
-
-    @Test
-    void peerOfAnOlderReleaseIsRepairedByListing() {
-        load(4_000, _ -> true, _ -> true);
-        replaceSegmentReplies(reply ->
-                new PeerReply.Refused(reply.id(), reply.epoch(), PeerReply.Reason.UNSUPPORTED));
-        repairOneKey(2_000);
-        assertThat(cluster.sentBy("n1", RepairRequest.Segments.class)).hasSize(1);
     }
 
     @Test

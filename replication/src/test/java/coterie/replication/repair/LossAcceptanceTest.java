@@ -4,10 +4,10 @@ import static coterie.replication.ShardFixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.LoneShard;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.LossAcceptance.Result;
 import coterie.replication.shard.Claim;
+import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.LossAccepted;
 import coterie.replication.transport.message.PeerReply.Reason;
 import coterie.replication.transport.message.PeerRequest.AcceptLoss;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Follows each field of {@link AcceptLoss} and {@link LossAccepted} to its effect. */
 class LossAcceptanceTest {
 
-    private final LoneShard n1 = new LoneShard(2, ClusterVersion.V0_7);
+    private final LoneShard n1 = new LoneShard(2);
     private final List<Result> results = new ArrayList<>();
 
     private void start(@Nullable String bucket) {
@@ -84,15 +84,13 @@ class LossAcceptanceTest {
     }
 
     @Test
-    void dropGivesUpOnlyTheRangesOfItsBucket() {
+    void shardWithALossThatTheLogLacksRefusesTheAcceptance() {
         PartitionId partition = n1.partitionOf(n1.keyAt(0));
         n1.mark(LossMarker.upTo(3, partition));
-        n1.context.trust().review(() -> {});
-        n1.settle();
 
-        start("dropped");
+        PeerReply reply = n1.serve(new AcceptLoss(1, n1.context.epoch(), partition, "dropped"));
 
-        assertThat(n1.context.trust().claimFor(partition, "dropped")).isEqualTo(Claim.COMPLETE);
-        assertThat(n1.context.trust().claimFor(partition, "other")).isEqualTo(Claim.LOST);
+        assertThat(reply).isEqualTo(new PeerReply.Refused(1, n1.context.epoch(), Reason.DATA_LOST));
+        assertThat(n1.context.trust().claimFor(partition, "dropped")).isEqualTo(Claim.LOST);
     }
 }

@@ -13,7 +13,6 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.testkit.ScriptedCluster;
@@ -166,16 +165,9 @@ class MissedChangeTest {
     }
 
     @Test
-    void commandDoesNothingForAnotherChangeOrDuringAHeldUpgrade() {
+    void commandDoesNothingForAnotherChange() {
         Command late = new Command.ContinueWithout(new RingChange.Leave(id("n7"), false), needed);
         assertThat(cluster.metadata().apply(late).state()).isEqualTo(cluster.metadata());
-
-        ClusterMetadata held =
-                ClusterMetadata.initial(before)
-                        .upgradedTo(ClusterVersion.V0_8)
-                        .apply(new Command.Begin(REMOVAL, null))
-                        .state();
-        assertThat(held.apply(continueWithout(absent)).state()).isEqualTo(held);
     }
 
     @Test

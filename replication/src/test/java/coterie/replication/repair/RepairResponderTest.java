@@ -5,7 +5,6 @@ import static coterie.replication.ShardFixture.siblingsWithCounter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.LoneShard;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest;
@@ -41,14 +40,6 @@ class RepairResponderTest {
 
         assertThat(((RepairReply.Versions) listWithCorruptRecord(n1, key)).versions())
                 .containsExactly(new ExpectedVersion(key, VersionDigest.NONE));
-    }
-
-    @Test
-    void corruptRecordIsNotListedWhileAnOlderReleaseMayBeAMember() {
-        LoneShard n1 = new LoneShard(3, ClusterVersion.V0_7);
-
-        assertThat(((RepairReply.Versions) listWithCorruptRecord(n1, n1.keyAt(0))).versions())
-                .isEmpty();
     }
 
     @Test

@@ -168,7 +168,7 @@ class OutdatedDirectoryTest {
     }
 
     @Test
-    void replicaOfAnOlderReleaseMayHaveStoredTheTombstoneLate() {
+    void replicaThatNamesNoTimeMayHaveStoredTheTombstoneLate() {
         String late = nodes.getLast();
         storeOn(nodes, DELETED);
         work();

@@ -3,11 +3,11 @@ package coterie.replication.rollback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.MemberDirectories.Registration;
-import coterie.replication.rollback.ReturnCheck.Action;
 import coterie.replication.rollback.ReturnCheck.Members;
 import coterie.replication.rollback.ReturnCheck.Progress;
 import coterie.replication.rollback.ReturnCheck.Reply;
 import coterie.replication.rollback.ReturnCheck.Risk;
+import coterie.replication.rollback.ReturnCheck.State;
 import coterie.replication.rollback.ReturnCheck.Verdict;
 import coterie.ring.NodeId;
 import coterie.storage.binary.MalformedException;
@@ -59,7 +59,7 @@ class ReturnCheckTest {
 
     private static String describe(Verdict verdict) {
         return switch (verdict.refusal()) {
-            case null -> verdict.action().name();
+            case null -> verdict.state().name();
             case Refusal.Outdated _ -> "outdated";
             case Refusal.Unchecked _ -> "unchecked";
             case Refusal.Replaced _ -> "replaced";
@@ -70,27 +70,27 @@ class ReturnCheckTest {
     @CsvSource(
             textBlock =
                     """
-                    a restart after purges,             7, 3, 50, 500, 2000,   0, -,          SERVE
-                    a lost end of the log,              7, 3, 51, 500, 2000,   0, -,          REPAIR
-                    a snapshot before any purge,        7, 4, 60, 500,  999,   0, -,          REPAIR
+                    a restart after purges,             7, 3, 50, 500, 2000,   0, -,          CURRENT
+                    a lost end of the log,              7, 3, 51, 500, 2000,   0, -,          REPAIRING_IN_QUARANTINE
+                    a snapshot before any purge,        7, 4, 60, 500,  999,   0, -,          REPAIRING_IN_QUARANTINE
                     a snapshot before a purge,          7, 4, 60, 500, 1000,   0, -,          outdated
-                    the same if accepted,               7, 4, 60, 500, 1000,   0, accepted,   REPAIR
-                    a copy from an earlier run,         8, 0,  0, 600,  999,   0, -,          REPAIR
+                    the same if accepted,               7, 4, 60, 500, 1000,   0, accepted,   REPAIRING
+                    a copy from an earlier run,         8, 0,  0, 600,  999,   0, -,          REPAIRING_IN_QUARANTINE
                     such a copy before a purge,         8, 0,  0, 600, 1000,   0, -,          outdated
                     an unrecorded older directory,      8, 0,  0, 600,    0, 400, -,          replaced
                     the same if accepted,               8, 0,  0, 600, 1000, 400, accepted,   replaced
-                    a late run of the predecessor,     42, 0,  0, 600,    0, 400, -,          REPAIR
+                    a late run of the predecessor,     42, 0,  0, 600,    0, 400, -,          REPAIRING_IN_QUARANTINE
                     a run of a registered successor,   42, 0,  0, 600,    0, 501, -,          replaced
-                    an unrecorded younger directory,    8, 0,  0, 400,    0, 400, -,          REPAIR
-                    a snapshot of an unrecorded one,    7, 4, 60, 500,    0, 400, -,          REPAIR
+                    an unrecorded younger directory,    8, 0,  0, 400,    0, 400, -,          REPAIRING_IN_QUARANTINE
+                    a snapshot of an unrecorded one,    7, 4, 60, 500,    0, 400, -,          REPAIRING_IN_QUARANTINE
                     a later registration,               0, 0,  0,   0,    0, 501, -,          replaced
-                    a simultaneous registration,        0, 0,  0,   0,    0, 500, -,          SERVE
-                    a readmitted directory,             8, 0,  0, 600,  999, 501, readmitted, REPAIR
+                    a simultaneous registration,        0, 0,  0,   0,    0, 500, -,          CURRENT
+                    a readmitted directory,             8, 0,  0, 600,  999, 501, readmitted, REPAIRING_IN_QUARANTINE
                     a readmitted one before a purge,    8, 0,  0, 600, 1000, 400, readmitted, outdated
                     the same if no member remembers it, 0, 0,  0,   0, 1000, 400, readmitted, outdated
                     a refused one that nobody knows,    0, 0,  0,   0, 1000,   0, refused,    outdated
-                    a refused one without evidence,     7, 3, 50, 500,  999,   0, refused,    SERVE
-                    a new directory,                    8, 0,  0, 600, 2000, 501, new,        REPAIR
+                    a refused one without evidence,     7, 3, 50, 500,  999,   0, refused,    CURRENT
+                    a new directory,                    8, 0,  0, 600, 2000, 501, new,        REPAIRING
                     """)
     void oneReplyDecides(
             String situation,
@@ -110,7 +110,6 @@ class ReturnCheckTest {
                 check(flags).verdict(List.of(reply), members(List.of(N2), other), AT_FIRST);
 
         assertThat(describe(verdict)).as(situation).isEqualTo(expected);
-        assertThat(verdict.isCurrent()).isEqualTo(expected.equals("SERVE"));
     }
 
     /** Each reply may show the rollback, the purge, both or neither. */
@@ -140,13 +139,18 @@ class ReturnCheckTest {
 
                     boolean isOld = showsRollback || isKnownAsOld;
                     boolean isGuarded = !flags.contains("accepted");
-                    Action expected = replies.size() == 3 ? Action.SERVE : Action.HOLD;
-                    expected = isGuarded && isOld && showsPurge ? Action.REFUSE : expected;
-                    assertThat(verdict.action()).as("%s", replies).isEqualTo(expected);
-                    assertThat(verdict.isCurrent()).isEqualTo(expected == Action.SERVE);
-                    assertThat(verdict.isQuarantined())
-                            .isEqualTo(
-                                    isGuarded && expected != Action.SERVE && (isOld || showsPurge));
+                    State expected;
+                    if (isGuarded && isOld && showsPurge) {
+                        expected = State.REFUSED;
+                    } else if (replies.size() == 3) {
+                        expected = State.CURRENT;
+                    } else {
+                        expected =
+                                isGuarded && (isOld || showsPurge)
+                                        ? State.QUARANTINED
+                                        : State.CHECKING;
+                    }
+                    assertThat(verdict.state()).as("%s", replies).isEqualTo(expected);
                 }
             }
         }
@@ -156,20 +160,20 @@ class ReturnCheckTest {
     @CsvSource(
             textBlock =
                     """
-                    a member is slow,               -,                0, slow,         HOLD
-                    still slow,                     -,                4, slow,         HOLD
-                    it has timed out,               -,                5, slow,         SERVE
-                    it has just disconnected,       -,                0, disconnected, HOLD
-                    it stays disconnected,          -,                1, disconnected, SERVE
-                    a copy waits without a limit,   copy,            99, disconnected, HOLD
-                    but not for a dead member,      copy,             5, removed,      SERVE
-                    nor once it is trusted,         copy,             5, trusted,      SERVE
-                    nor for a member that is new,   copy,            99, served,       SERVE
-                    a refused directory waits too,  refused,         99, disconnected, HOLD
-                    unless it is accepted,          refused accepted, 5, slow,         SERVE
+                    a member is slow,               -,                0, slow,         CHECKING
+                    still slow,                     -,                4, slow,         CHECKING
+                    it has timed out,               -,                5, slow,         CURRENT
+                    it has just disconnected,       -,                0, disconnected, CHECKING
+                    it stays disconnected,          -,                1, disconnected, CURRENT
+                    a copy waits without a limit,   copy,            99, disconnected, CHECKING
+                    but not for a dead member,      copy,             5, removed,      CURRENT
+                    nor once it is trusted,         copy,             5, trusted,      CURRENT
+                    nor for a member that is new,   copy,            99, served,       CURRENT
+                    a refused directory waits too,  refused,         99, disconnected, QUARANTINED
+                    unless it is accepted,          refused accepted, 5, slow,         CURRENT
                     """)
     void missingReplyHoldsTheNode(
-            String situation, String flags, long seconds, String state, Action expected) {
+            String situation, String flags, long seconds, String state, State expected) {
         Members members =
                 new Members(
                         List.of(N2, N3),
@@ -182,9 +186,10 @@ class ReturnCheckTest {
 
         Verdict verdict = check(flags).verdict(List.of(reply(N2, OWN, 0)), members, progress);
 
-        assertThat(verdict.action()).as(situation).isEqualTo(expected);
+        assertThat(verdict.state()).as(situation).isEqualTo(expected);
         assertThat(verdict.awaited())
-                .isEqualTo(expected == Action.HOLD && !flags.equals("-") ? List.of(N3) : List.of());
+                .isEqualTo(
+                        expected != State.CURRENT && !flags.equals("-") ? List.of(N3) : List.of());
     }
 
     @Test
@@ -200,10 +205,9 @@ class ReturnCheckTest {
                 check("copy")
                         .verdict(replies, members, new Progress(99 * SECOND, true, false, false));
 
-        assertThat(waiting.action()).isEqualTo(Action.HOLD);
-        assertThat(waiting.isQuarantined()).isTrue();
-        assertThat(withoutPurge.isQuarantined()).isFalse();
-        assertThat(trusted.isQuarantined()).isFalse();
+        assertThat(waiting.state()).isEqualTo(State.QUARANTINED);
+        assertThat(withoutPurge.state().isQuarantined()).isFalse();
+        assertThat(trusted.state().isQuarantined()).isFalse();
     }
 
     @Test
@@ -214,10 +218,8 @@ class ReturnCheckTest {
         Verdict copy = check("copy").verdict(replies, members(OTHERS, null), timedOut);
         Verdict refused = check("refused").verdict(replies, members(OTHERS, null), timedOut);
 
-        assertThat(copy.action()).isEqualTo(Action.REPAIR);
-        assertThat(copy.isQuarantined()).isFalse();
-        assertThat(refused.action()).isEqualTo(Action.HOLD);
-        assertThat(refused.isQuarantined()).isTrue();
+        assertThat(copy.state()).isEqualTo(State.REPAIRING);
+        assertThat(refused.state()).isEqualTo(State.QUARANTINED);
     }
 
     @Test
@@ -227,13 +229,16 @@ class ReturnCheckTest {
         Verdict isolated = check("-").verdict(List.of(), members(OTHERS, null), timedOut);
         Verdict single = check("-").verdict(List.of(), members(List.of(), null), AT_FIRST);
 
-        assertThat(isolated.action()).isEqualTo(Action.SERVE);
-        assertThat(isolated.isCurrent()).isFalse();
-        assertThat(single.isCurrent()).isTrue();
+        assertThat(isolated.state()).isEqualTo(State.UNCONFIRMED);
+        assertThat(single.state()).isEqualTo(State.CURRENT);
     }
 
     @ParameterizedTest
-    @CsvSource({"refused, 4, HOLD", "refused, 5, unchecked", "refused accepted, 5, SERVE"})
+    @CsvSource({
+        "refused, 4, QUARANTINED",
+        "refused, 5, unchecked",
+        "refused accepted, 5, UNCONFIRMED"
+    })
     void refusalStandsIfNoMemberReplies(String flags, long seconds, String expected) {
         Progress progress = new Progress(seconds * SECOND, false, false, false);
 
@@ -250,7 +255,7 @@ class ReturnCheckTest {
 
         Verdict verdict =
                 check("-").verdict(List.of(first, joined), members(OTHERS, null), serving);
-        assertThat(verdict.action()).isEqualTo(Action.SERVE);
+        assertThat(verdict.state()).isEqualTo(State.CURRENT);
         assertThat(verdict.risk()).isEqualTo(Risk.NONE);
 
         assertThat(

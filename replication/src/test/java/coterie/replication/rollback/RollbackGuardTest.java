@@ -57,11 +57,6 @@ class RollbackGuardTest {
         }
 
         @Override
-        public boolean areAllMembersWitnesses() {
-            return true;
-        }
-
-        @Override
         public @Nullable Registration registeredDirectory() {
             return registeredDirectory;
         }
@@ -398,12 +393,9 @@ class RollbackGuardTest {
     }
 
     @Test
-    void memberWithOldVersionIsSentNoPositions() throws MalformedException {
+    void memberIsSentPositionsOnceItHasReplied() throws MalformedException {
         RollbackGuard guard = startGuard(RunHistory.NONE);
         completeSaves();
-
-        guard.onMessage(
-                PEER, new WitnessReply(Epoch.FIRST, 0, 0, WitnessReply.POSITION_NOT_SUPPORTED, 0));
         assertThat(guard.connectedWitnesses()).isEmpty();
 
         guard.onMessage(PEER, witnessReply(LOCAL_RUN_ID, 0));

@@ -295,7 +295,7 @@ class ClusterSafetyTest {
     }
 
     @Test
-    void lagOfAnOlderReleaseIsUnknown() {
+    void lagIsUnknownIfAMemberDoesNotKnowItsOwn() {
         second.lag = LagReport.UNKNOWN;
 
         assertThat(assess().isLagKnown()).isFalse();

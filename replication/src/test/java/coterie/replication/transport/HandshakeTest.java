@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class HandshakeTest {
 
@@ -122,7 +122,12 @@ class HandshakeTest {
                                                     fixture.address(N2),
                                                     new HostPort("127.0.0.1", 8000),
                                                     TransportFixture.LIMITS.frameBytes(),
-                                                    Greeting.FEATURES));
+                                                    Greeting.FEATURES,
+                                                    new InitialMemberFingerprint(List.of()),
+                                                    0,
+                                                    null,
+                                                    Map.of(),
+                                                    null));
                         });
     }
 
@@ -354,18 +359,9 @@ class HandshakeTest {
     }
 
     @Test
-    void rejectsTruncatedHelloUnlessItMatchesAnOlderFormat() throws Exception {
+    void rejectsTruncatedHello() {
         byte[] hello = helloOf(fixture.settings(N2));
-        Set<Integer> validLengths =
-                Set.of(hello.length - 11, hello.length - 10, hello.length - 2, hello.length - 1);
-        for (int length : validLengths) {
-            assertThat(readHelloAtN1(Arrays.copyOf(hello, length)))
-                    .isInstanceOf(Handshake.Accepted.class);
-        }
         for (int length = 0; length < hello.length; length++) {
-            if (validLengths.contains(length)) {
-                continue;
-            }
             byte[] truncated = Arrays.copyOf(hello, length);
             assertThatThrownBy(() -> readHelloAtN1(truncated))
                     .isInstanceOf(MalformedException.class);
@@ -457,31 +453,56 @@ class HandshakeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "0, V0_1, V0_2",
-        "3, V0_2, V0_3",
-        "11, V0_3, V0_4",
-        "27, V0_4, V0_5",
-        "59, V0_5, V0_6"
-    })
-    void rejectsOlderReleaseOnceTheClusterRequiresANewerVersion(
-            byte featureBits, ClusterVersion peerVersion, ClusterVersion newer) throws Exception {
-        String hello = HexFormat.of().formatHex(helloOf(fixture.settings(N2)));
-        int featuresOffset = hello.lastIndexOf(HexFormat.of().toHexDigits(Greeting.FEATURES));
-        byte[] oldHello = HexFormat.of().parseHex(hello);
-        oldHello[featuresOffset / 2 + Long.BYTES - 1] = featureBits;
-        PeerSettings settings = fixture.settings(N1);
-        Peers peers = new Peers(settings, new TransportCounters());
-        Handshake handshake =
-                new Handshake(settings, peers, 1, () -> List.of(7L), () -> Epoch.FIRST);
-        peers.requireVersion(peerVersion);
-        assertThat(handshake.readHello(oldHello, 0, oldHello.length))
+    @EnumSource(to = "V0_8")
+    void releaseBefore090IsToldHowToUpgrade(ClusterVersion release) throws Exception {
+        byte[] hello = ReleasedGreetings.of(release, HandshakeFrame.HELLO, fixture.settings(N2));
+        byte[] welcome =
+                ReleasedGreetings.of(release, HandshakeFrame.WELCOME, fixture.settings(N2));
+        var expected =
+                new Handshake.Rejected(
+                        RejectionReason.INCOMPATIBLE_VERSION,
+                        "node n2 runs a release before 0.9, from which there is no rolling upgrade to"
+                                + " 0.10. Stop every node of that release, and start it with 0.10");
+
+        assertThat(readHelloAtN1(hello)).isEqualTo(expected);
+        assertThat(
+                        RawPeer.handshake(fixture.settings(N1))
+                                .readWelcome(N2, welcome, 0, welcome.length))
+                .isEqualTo(expected);
+    }
+
+    /** As an incompatible version, it would keep this node from migrating its own cluster. */
+    @Test
+    void oldReleaseOfAnotherClusterIsRejectedAsThat() throws Exception {
+        PeerSettings stranger = fixture.settings(OTHER_CLUSTER_ID, N2, TransportFixture.LIMITS);
+
+        assertThat(
+                        readHelloAtN1(
+                                ReleasedGreetings.of(
+                                        ClusterVersion.V0_1, HandshakeFrame.HELLO, stranger)))
+                .isInstanceOfSatisfying(
+                        Handshake.Rejected.class,
+                        rejected ->
+                                assertThat(rejected.reason())
+                                        .isEqualTo(RejectionReason.OTHER_CLUSTER));
+    }
+
+    @Test
+    void lastReleaseIsAcceptedUntilTheUpgradeIsFinal() throws Exception {
+        byte[] hello =
+                ReleasedGreetings.of(
+                        ClusterVersion.PREVIOUS, HandshakeFrame.HELLO, fixture.settings(N2));
+        Peers peers = new Peers(fixture.settings(N1), new TransportCounters());
+        Handshake handshake = handshake(fixture.settings(N1), peers);
+        assertThat(handshake.readHello(hello, 0, hello.length))
                 .isInstanceOf(Handshake.Accepted.class);
 
-        peers.requireVersion(newer);
+        peers.requireVersion(ClusterVersion.LATEST);
 
-        assertThat(handshake.readHello(oldHello, 0, oldHello.length))
-                .asString()
-                .contains("INCOMPATIBLE_VERSION");
+        assertThat(handshake.readHello(hello, 0, hello.length))
+                .isEqualTo(
+                        new Handshake.Rejected(
+                                RejectionReason.INCOMPATIBLE_VERSION,
+                                "node n2 runs an older version, and the cluster's upgrade is final"));
     }
 }

@@ -98,14 +98,42 @@ class PeerTransportTest {
                 .containsExactly(true, true);
         assertThat(n1.peers()).extracting(PeerStatus::connected).containsExactly(true, false);
         assertThat(n1.peers())
-                .extracting(PeerStatus::acceptedVersion)
-                .containsExactly(ClusterVersion.LATEST, ClusterVersion.V0_1);
+                .extracting(PeerStatus::runsLatestVersion)
+                .containsExactly(true, false);
         assertThat(n1.peers().getFirst().httpAddress()).isEqualTo(new HostPort("127.0.0.1", 8000));
         assertThat(n1.peers().getFirst().incarnations()).containsExactly(7L, 8L);
 
         n2.abort();
         assertThat(listener1.nextConnectionEvent()).isEqualTo("disconnected n2");
         assertThat(n1.statistics().outgoingConnections()).isZero();
+    }
+
+    /** The old release accepts this node's hello, so only its welcome shows what it is. */
+    @Test
+    void peerOfAnOldReleaseShowsAsIncompatibleUntilItStops() throws Exception {
+        PeerTransport n1;
+        try (ServerSocket n2 =
+                new ServerSocket(
+                        fixture.address(N2).port(), 50, InetAddress.getLoopbackAddress())) {
+            n2.setSoTimeout(Await.LIMIT_MILLIS);
+            n1 = fixture.start(fixture.settings(N1), listener1);
+            try (RawPeer connection = new RawPeer(n2.accept())) {
+                connection.readFrame();
+                connection.writeFrame(
+                        ReleasedGreetings.of(
+                                ClusterVersion.V0_8, HandshakeFrame.WELCOME, fixture.settings(N2)));
+                assertThat(connection.isClosedByPeer()).isTrue();
+            }
+
+            Await.until(
+                    "n1 has noted the rejection", () -> n1.peers().getFirst().rejection() != null);
+            PeerStatus status = n1.peers().getFirst();
+            assertThat(status.rejection()).isEqualTo(RejectionReason.INCOMPATIBLE_VERSION);
+            assertThat(status.rejectionDetail()).contains("node n2 runs a release before 0.9");
+            assertThat(status.connected()).isFalse();
+        }
+
+        Await.until("n1 has noticed the stop", () -> n1.peers().getFirst().rejection() == null);
     }
 
     @Test

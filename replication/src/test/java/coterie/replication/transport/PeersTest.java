@@ -47,7 +47,12 @@ class PeersTest {
                     new HostPort("h", 2),
                     new HostPort("h", 8),
                     1 << 20,
-                    0);
+                    Greeting.FEATURES,
+                    new InitialMemberFingerprint(List.of()),
+                    0,
+                    null,
+                    Map.of(),
+                    null);
 
     private Peer peer(NodeId id) {
         return Objects.requireNonNull(peers.get(id));

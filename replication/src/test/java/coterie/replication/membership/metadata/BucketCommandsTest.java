@@ -25,15 +25,13 @@ class BucketCommandsTest {
 
     private static final Command BEGIN = new Command.BeginEmptinessCheck("b", 7);
     private static final Command CLEAR = new Command.ClearEarlierN("b", 7, Epoch.FIRST);
-    private static final Command UPGRADE = new Command.Upgrade(ClusterVersion.V0_7, Epoch.FIRST);
 
     /** Passes every command and state through the codec. */
     private static BucketProperties after(Command... commands) throws MalformedException {
         ClusterMetadata state =
                 ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 8))
                         .apply(new Command.SetStrongCopies(3))
-                        .state()
-                        .upgradedTo(ClusterVersion.V0_5);
+                        .state();
         for (Command command : commands) {
             assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command)))
                     .isEqualTo(command);
@@ -51,20 +49,15 @@ class BucketCommandsTest {
     }
 
     @Test
-    void anAcceptedLossSkipsFencingTokensOnceTheUpgradeIsFinal() {
+    void anAcceptedLossSkipsFencingTokens() {
         NodeId node = new NodeId("n1");
         ClusterMetadata state =
                 ClusterMetadata.initial(Ring.initial(List.of(Member.of(node)), 8))
                         .apply(new Command.SetDisk(node, 1))
                         .state();
         Command accept = new Command.AcceptLoss(Epoch.FIRST);
-        assertThat(state.apply(accept).state().strong().fencingFloor()).isZero();
-        assertThat(
-                        state.upgradedTo(ClusterVersion.V0_5)
-                                .apply(accept)
-                                .state()
-                                .strong()
-                                .fencingFloor())
+
+        assertThat(state.apply(accept).state().strong().fencingFloor())
                 .isGreaterThan(Integer.MAX_VALUE);
     }
 
@@ -99,8 +92,12 @@ class BucketCommandsTest {
                     Set<Name> others = EnumSet.complementOf(names);
                     Command patch = new Command.PatchBucket(names, setN(5));
 
-                    assertThat(after(patch, new Command.PatchBucket(others, setN(5))))
-                            .isEqualTo(after(setN(5)));
+                    // Two steps can pass through a w that one step never has.
+                    BucketProperties whole = after(setN(5));
+                    BucketProperties patched =
+                            after(patch, new Command.PatchBucket(others, setN(5)));
+                    assertThat(patched.withQuorumChange(whole.quorumChange())).isEqualTo(whole);
+                    assertThat(patched.quorumChange().earlierW()).containsKey(3);
                     assertThat(after(patch, new Command.PatchBucket(others, defaults)))
                             .isEqualTo(after(patch));
                 });
@@ -123,42 +120,38 @@ class BucketCommandsTest {
     }
 
     @Test
-    void aRaisedWIsAChangeOnceTheUpgradeIsFinal() throws MalformedException {
+    void aRaisedWIsAChange() throws MalformedException {
         Command one = setW(ReplicaCount.Symbolic.ONE);
         Command all = setW(ReplicaCount.Symbolic.ALL);
 
-        assertThat(after(one, all).quorumChange()).isEqualTo(QuorumChange.NONE);
-        assertThat(after(UPGRADE, all, one).quorumChange()).isEqualTo(QuorumChange.NONE);
+        assertThat(after(all, one).quorumChange()).isEqualTo(QuorumChange.NONE);
         assertThat(
-                        after(UPGRADE, one, setW(ReplicaCount.Symbolic.QUORUM), BEGIN, all, CLEAR)
+                        after(one, setW(ReplicaCount.Symbolic.QUORUM), BEGIN, all, CLEAR)
                                 .quorumChange()
                                 .earlierW())
                 .isEqualTo(Map.of(3, ReplicaCount.Symbolic.ONE));
     }
 
     @Test
-    void concurrentProofsShareTheFirstIdOnceTheUpgradeIsFinal() throws MalformedException {
+    void concurrentProofsShareTheFirstId() throws MalformedException {
         Command other = new Command.BeginEmptinessCheck("b", 9);
 
-        assertThat(after(setN(5), BEGIN, other, CLEAR).earlierN().values()).containsExactly(3);
-        assertThat(after(setN(5), UPGRADE, BEGIN, other, CLEAR).earlierN().values()).isEmpty();
+        assertThat(after(setN(5), BEGIN, other, CLEAR).earlierN().values()).isEmpty();
     }
 
     @Test
     void aRemovedBucketLosesItsEntryWhenItsChangeEnds() throws MalformedException {
         Command remove = new Command.RemoveBucket("b", false);
 
-        assertThat(after(UPGRADE, setN(5), remove).earlierN().values()).containsExactly(5);
-        assertThat(after(UPGRADE, setN(5), remove, BEGIN, CLEAR))
-                .isSameAs(BucketProperties.SLOPPY_DEFAULT);
-        assertThat(after(UPGRADE, setN(5), remove, setN(3), BEGIN, CLEAR).overwrite()).isTrue();
+        assertThat(after(setN(5), remove).earlierN().values()).containsExactly(5);
+        assertThat(after(setN(5), remove, BEGIN, CLEAR)).isSameAs(BucketProperties.SLOPPY_DEFAULT);
+        assertThat(after(setN(5), remove, setN(3), BEGIN, CLEAR).overwrite()).isTrue();
     }
 
     @Test
     void restoringOlderDataReopensTheChangesSinceThen() {
         ClusterMetadata unset =
-                ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 8))
-                        .upgradedTo(ClusterVersion.V0_7);
+                ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 8));
         ClusterMetadata one =
                 unset.apply(new Command.SetBucket("b", setN(1).properties(), true)).state();
         ClusterMetadata five =

@@ -1,17 +1,17 @@
 package coterie.replication.membership.metadata;
 
+import static coterie.replication.membership.metadata.MetadataExamples.COMMANDS;
+import static coterie.replication.membership.metadata.MetadataExamples.LAST_WRITE_WINS;
+import static coterie.replication.membership.metadata.MetadataExamples.address;
+import static coterie.replication.membership.metadata.MetadataExamples.id;
+import static coterie.replication.membership.metadata.MetadataExamples.initialMetadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
-import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
@@ -19,104 +19,17 @@ import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.binary.MalformedException;
 import java.util.Arrays;
-import java.util.HexFormat;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ClusterMetadataTest {
 
-    private static final BucketProperties LAST_WRITE_WINS =
-            new BucketProperties(
-                    5,
-                    new ReplicaCount.Exactly(1),
-                    ReplicaCount.Symbolic.ALL,
-                    Quorum.Kind.STRICT,
-                    BucketProperties.Conflict.LAST_WRITE_WINS);
-
-    private static NodeId id(int number) {
-        return new NodeId("n" + number);
-    }
-
-    private static MemberAddress address(int number) {
-        return new MemberAddress(
-                new HostPort("127.0.0.1", 7_100 + number), new HostPort("::1", 8_100 + number));
-    }
-
-    private static ClusterMetadata initialMetadata(int members, int partitions) {
-        TreeMap<NodeId, MemberAddress> addresses = new TreeMap<>();
-        for (int i = 1; i <= members; i++) {
-            addresses.put(id(i), address(i));
-        }
-        List<Member> initialMembers = addresses.keySet().stream().map(Member::of).toList();
-        return ClusterMetadata.initial(Ring.initial(initialMembers, partitions), addresses);
-    }
-
-    private static final Gen<Command> commands =
-            random -> {
-                int nodeNumber = 1 + random.nextInt(8);
-                Member member =
-                        new Member(id(nodeNumber), "zone " + nodeNumber % 3, random.nextInt(3));
-                Set<PartitionId> partitions =
-                        Set.of(PartitionId.of(0), PartitionId.of(1 + random.nextInt(8)));
-                return switch (random.nextInt(25)) {
-                    case 19 ->
-                            new Command.Upgrade(
-                                    ClusterVersion.LATEST, new Epoch(1 + random.nextInt(2)));
-                    case 20, 21 ->
-                            new Command.Damaged(
-                                    id(1 + nodeNumber % 4),
-                                    partitions,
-                                    List.of(Command.Damaged.SingleCopies.values())
-                                            .get(random.nextInt(3)));
-                    case 22 ->
-                            new Command.Compared(
-                                    id(nodeNumber), partitions, new Epoch(1 + random.nextInt(9)));
-                    case 23 ->
-                            new Command.Lost(
-                                    partitions, nodeNumber % 3 + 1, Set.of(random.nextLong()));
-                    case 24 ->
-                            new Command.AcceptLostRanges(
-                                    new Epoch(1 + random.nextInt(9)),
-                                    random.nextBoolean() ? null : "b" + nodeNumber);
-                    case 18 -> new Command.BeginEpoch();
-                    case 17 -> new Command.RaiseFencingFloor(random.nextLong(1L << 53));
-                    case 14 -> new Command.Identify(new ClusterId("00000000000000a" + nodeNumber));
-                    case 15, 16 -> new Command.SetDisk(id(nodeNumber), random.nextInt(2));
-                    case 0, 1 ->
-                            new Command.Begin(new RingChange.Join(member), address(nodeNumber));
-                    case 2 -> new Command.Begin(new RingChange.Leave(id(nodeNumber), true), null);
-                    case 3 -> new Command.Begin(new RingChange.Remove(id(nodeNumber), false), null);
-                    case 4 ->
-                            new Command.Begin(
-                                    new RingChange.Replace(
-                                            id(1 + random.nextInt(8)),
-                                            member,
-                                            random.nextBoolean()),
-                                    address(nodeNumber));
-                    case 5 -> new Command.Begin(new RingChange.Reshape(member), null);
-                    case 6 -> new Command.Cancel();
-                    case 11 ->
-                            new Command.SetMember(
-                                    id(nodeNumber),
-                                    random.nextBoolean() ? null : random.nextInt(3),
-                                    random.nextBoolean() ? null : "zone " + nodeNumber % 3);
-                    case 7 -> new Command.SetBucket("b" + nodeNumber, LAST_WRITE_WINS);
-                    case 8 -> new Command.Dropped(id(nodeNumber), new Epoch(1 + random.nextInt(9)));
-                    case 9 -> new Command.Relocate(id(nodeNumber), address(nodeNumber + 10));
-                    case 10 -> new Command.NewGeneration(new Epoch(1 + random.nextInt(9)));
-                    default -> new Command.Advance(new Epoch(1 + random.nextInt(9)));
-                };
-            };
-
     @Test
     void statesAndCommandsRoundTripThroughTheCodec() {
         Property.forAll(
                 200,
-                Gen.lists(commands, 0, 30),
+                Gen.lists(COMMANDS, 0, 30),
                 example -> {
                     ClusterMetadata state = initialMetadata(3, 8);
                     for (Command command : example) {
@@ -158,79 +71,6 @@ class ClusterMetadataTest {
     }
 
     @Test
-    void stateAndCommandEncodingsAreStable() {
-        ClusterMetadata state =
-                initialMetadata(1, 2).apply(new Command.SetBucket("b", LAST_WRITE_WINS)).state();
-        String member = "02" + "6e31" + "07" + "64656661756c74" + "01";
-        String ring = "01" + "01" + member + "02" + "00" + "00";
-        String peer = "0e" + "3132372e302e302e313a37313031";
-        String http = "0a" + "5b3a3a315d3a38313031";
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(state)))
-                .isEqualTo(
-                        "01" + "01" + ring + "00" + "00" + "00" + "01" + "026e31" + peer + http
-                                + "01" + "0162" + "05" + "01" + "82" + "00" + "01");
-        assertThat(
-                        HexFormat.of()
-                                .formatHex(MetadataCodec.encode(new Command.Advance(new Epoch(7)))))
-                .isEqualTo("01" + "02" + "07");
-        Command zone = new Command.SetMember(id(1), null, "b");
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(zone)))
-                .isEqualTo("01" + "08" + "026e31" + "00" + "01" + "0162");
-    }
-
-    /** Releases without cluster ids can read the metadata until an id is set. */
-    @Test
-    void clusterIdIsSetOnceAndRaisesTheFormat() {
-        ClusterMetadata initialState = initialMetadata(1, 2);
-        Command first = new Command.Identify(new ClusterId("00000000deadbeef"));
-        ClusterMetadata withId = initialState.apply(first).state();
-
-        assertThat(withId.id()).isEqualTo(new ClusterId("00000000deadbeef"));
-        assertThat(withId.apply(new Command.Identify(new ClusterId("00000000000000aa"))).state())
-                .isEqualTo(withId);
-        String hex = HexFormat.of().formatHex(MetadataCodec.encode(initialState));
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(withId)))
-                .isEqualTo("02" + hex.substring(2) + "10" + "30303030303030306465616462656566");
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(first)))
-                .isEqualTo("01" + "09" + "10" + "30303030303030306465616462656566");
-    }
-
-    /** Releases without disk registration can read the metadata until a disk is registered. */
-    @Test
-    void registeringADiskRaisesTheFormat() {
-        ClusterMetadata initialState = initialMetadata(1, 2);
-        Command first = new Command.SetDisk(id(1), 0xdead);
-        ClusterMetadata withDisk = initialState.apply(first).state();
-        ClusterMetadata replaced = withDisk.apply(new Command.SetDisk(id(1), -1)).state();
-
-        String hex = HexFormat.of().formatHex(MetadataCodec.encode(initialState)).substring(2);
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(withDisk)))
-                .isEqualTo("03" + hex + "00" + "030001" + "026e31" + "000000000000dead" + "0000");
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(replaced)))
-                .isEqualTo(
-                        "0302"
-                                + hex.substring(2)
-                                + "00"
-                                + "030001"
-                                + "026e31"
-                                + "f".repeat(16)
-                                + "0200");
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(first)))
-                .isEqualTo("01" + "0a" + "026e31" + "000000000000dead");
-        Command identify = new Command.Identify(new ClusterId("00000000deadbeef"));
-        assertThat(HexFormat.of().formatHex(MetadataCodec.encode(withDisk.apply(identify).state())))
-                .isEqualTo(
-                        "03"
-                                + hex
-                                + "10"
-                                + "30303030303030306465616462656566"
-                                + "030001"
-                                + "026e31"
-                                + "000000000000dead"
-                                + "0000");
-    }
-
-    @Test
     void replacingADiskStartsAnEpochButRegisteringTheFirstDoesNot() {
         ClusterMetadata withoutDisks = initialMetadata(3, 8);
         ClusterMetadata first = withoutDisks.apply(new Command.SetDisk(id(2), 5)).state();
@@ -262,7 +102,7 @@ class ClusterMetadataTest {
     void ringChangeContinuesUnchangedAfterADiskIsReplaced() {
         Property.forAll(
                 300,
-                Gen.lists(commands, 0, 30),
+                Gen.lists(COMMANDS, 0, 30),
                 example -> {
                     ClusterMetadata baseline = initialMetadata(3, 8);
                     for (Command command : example) {

@@ -17,7 +17,7 @@ class MemberDirectoriesTest {
             ClusterMetadata.initial(
                     Ring.initial(List.of(Member.of(new NodeId("n1")), new Member(N2, "a", 0)), 8));
 
-    private ClusterMetadata metadata = INITIAL.upgradedTo(ClusterVersion.V0_7);
+    private ClusterMetadata metadata = INITIAL;
 
     private void register(long directory, long replaces) {
         metadata = metadata.apply(new Command.SetDirectory(N2, directory, replaces, 9)).state();
@@ -71,13 +71,10 @@ class MemberDirectoriesTest {
     }
 
     @Test
-    void nothingIsRecordedForAFormerMemberOrBeforeTheUpgrade() {
+    void nothingIsRecordedForAFormerMember() {
         register(1, 0);
         metadata = metadata.apply(new Command.Begin(new RingChange.Remove(N2, true), null)).state();
         register(2, 0);
-        assertThat(metadata.directories()).isEqualTo(MemberDirectories.NONE);
-        metadata = INITIAL.upgradedTo(ClusterVersion.V0_6);
-        register(1, 0);
         assertThat(metadata.directories()).isEqualTo(MemberDirectories.NONE);
     }
 
@@ -96,7 +93,7 @@ class MemberDirectoriesTest {
         register(-2, 1);
         bytes = MetadataCodec.encode(metadata);
         assertThat(HexFormat.of().formatHex(bytes))
-                .endsWith(
+                .contains(
                         "01026e32"
                                 + "fffffffffffffffe"
                                 + "0000000000000009"

@@ -58,7 +58,7 @@ class MetadataFormat5Test {
     }
 
     @Test
-    void formatStaysRaisedAfterAMultiMemberChangeCompletes() throws MalformedException {
+    void severalMembersAreRemovedInOneChange() throws MalformedException {
         ClusterMetadata state = applyAndCheckCodec(FIVE_MEMBERS, remove(false, 4, 5));
         assertThat(state.membership().states())
                 .containsEntry(node(4), MemberState.REMOVED)
@@ -69,9 +69,6 @@ class MetadataFormat5Test {
         }
 
         assertThat(state.membership().formerMembers()).containsExactly(node(4), node(5));
-        assertThat(MetadataCodec.formatOf(state)).isEqualTo(5);
-        assertThat(MetadataCodec.formatOf(applyAndCheckCodec(FIVE_MEMBERS, remove(false, 4))))
-                .isEqualTo(1);
     }
 
     @Test
@@ -127,7 +124,7 @@ class MetadataFormat5Test {
     }
 
     @Test
-    void bucketTimeToLiveRaisesTheClusterVersionAndRoundTrips() throws MalformedException {
+    void bucketTimeToLiveRoundTrips() throws MalformedException {
         Command set =
                 new Command.SetBucket(
                         "b",
@@ -137,7 +134,7 @@ class MetadataFormat5Test {
                 ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 2))
                         .apply(set)
                         .state();
-        assertThat(state.supports(ClusterVersion.V0_3)).isTrue();
+
         assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(set))).isEqualTo(set);
         assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state)).bucket("b").ttlMillis())
                 .isEqualTo(BucketProperties.MAX_TTL_MILLIS);

@@ -174,18 +174,6 @@ class RangeLossesTest {
     }
 
     @Test
-    void olderClusterVersionsRecordNothing() {
-        state =
-                ClusterMetadata.initial(ScriptedCluster.ringOf(3, 4))
-                        .upgradedTo(ClusterVersion.V0_7);
-        ClusterMetadata before = state;
-
-        damage(0, SingleCopies.SOME);
-
-        assertThat(state).isEqualTo(before);
-    }
-
-    @Test
     void commandsAndTheStateHaveAStableEncoding() {
         NodeId n1 = new NodeId("n1");
         List<Command> commands =

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.LoneShard;
 import coterie.replication.ShardFixture;
 import coterie.replication.api.Losses;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -23,31 +23,19 @@ import coterie.storage.version.Siblings;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests when a corrupt record counts as recovered or lost, and how long its loss is remembered. */
-@ParameterizedClass
-@EnumSource(names = {"V0_7", "V0_8"})
 class LostKeysTest {
 
     private static final NodeId N3 = new NodeId("n3");
     private static final Key KEY = ShardFixture.key(0);
 
-    private final LoneShard n1;
-    private final PartitionId partition;
-    private final PendingRepair marker;
-    private final boolean keepsLossesInPlace;
-    private CorruptRecords tracker;
-
-    LostKeysTest(ClusterVersion version) {
-        n1 = new LoneShard(3, version);
-        partition = n1.partitionOf(KEY);
-        marker = LossMarker.KEYS.in(partition);
-        keepsLossesInPlace = version == ClusterVersion.V0_7;
-        tracker = n1.fixture.n1().corruptRecords();
-    }
+    private final LoneShard n1 = new LoneShard(3);
+    private final PartitionId partition = n1.partitionOf(KEY);
+    private final PendingRepair marker = LossMarker.KEYS.in(partition);
+    private CorruptRecords tracker = n1.fixture.n1().corruptRecords();
 
     @BeforeEach
     void findACorruptRecord() {
@@ -141,11 +129,13 @@ class LostKeysTest {
     }
 
     @Test
-    void beforeTheUpgradeAPartitionMustStayWhileARecoveryCanDecide() {
-        assertThat(tracker.legacyGuard().mustKeep(partition)).isEqualTo(keepsLossesInPlace);
+    void keyThatThisRunHasLostNeverHoldsUpItsPartition() {
+        assertThat(tracker.hasUnsharedLoss(partition)).isFalse();
 
-        n1.shard.onDisconnected(N3);
-        assertThat(tracker.legacyGuard().mustKeep(partition)).isFalse();
+        noPeerHasTheKey();
+
+        assertThat(n1.pendingRepairs()).containsExactly(marker);
+        assertThat(tracker.hasUnsharedLoss(partition)).isFalse();
     }
 
     @Test
@@ -162,7 +152,6 @@ class LostKeysTest {
         noPeerHasTheKey();
         awaitRetry();
         assertThat(n1.pendingRepairs()).isEmpty();
-        assertThat(tracker.legacyGuard().mustKeep(partition)).isEqualTo(keepsLossesInPlace);
 
         review();
         assertThat(n1.pendingRepairs()).containsExactly(marker);
@@ -173,7 +162,7 @@ class LostKeysTest {
         noPeerHasTheKey();
         tracker = n1.fixture.n1().corruptRecords();
         assertThat(tracker.losses().keyCount()).isOne();
-        assertThat(tracker.legacyGuard().mustKeep(partition)).isTrue();
+        assertThat(tracker.hasUnsharedLoss(partition)).isTrue();
 
         review();
         assertThat(tracker.isKnownLost(KEY)).isFalse();
@@ -271,8 +260,35 @@ class LostKeysTest {
 
         awaitRetry();
         List.of(N2, N3).forEach(peer -> reply(peer, siblingsWithCounter(1), true));
-        assertThat(tracker.legacyGuard().mustKeep(partition)).isFalse();
+
         awaitRetry();
         assertThat(tracker.unrepairedCount()).isZero();
+    }
+
+    @Test
+    void lostKeyOfAnOldReleaseHoldsUpItsPartitionUntilItIsConverted() {
+        Key old = n1.keyWhere(key -> !n1.partitionOf(key).equals(partition));
+        PartitionId oldPartition = n1.partitionOf(old);
+        n1.store(old, siblingsWithCounter(1));
+        n1.corrupt(old);
+        n1.store(old, Siblings.NONE);
+        n1.mark(LossMarker.KEYS.in(oldPartition));
+        assertThat(n1.read(old).siblings()).isEqualTo(Siblings.NONE);
+
+        assertThat(tracker.hasUnsharedLoss(oldPartition)).isTrue();
+        assertThat(tracker.hasUnsharedLoss(old.bucket())).isTrue();
+        assertThat(requestTreeRoot(oldPartition))
+                .isEqualTo(
+                        new PeerReply.Refused(1, n1.context.epoch(), PeerReply.Reason.DATA_LOST));
+
+        review();
+        assertThat(n1.read(old).siblings()).isEqualTo(Siblings.LOST);
+        assertThat(tracker.hasUnsharedLoss(oldPartition)).isFalse();
+        assertThat(tracker.hasUnsharedLoss(old.bucket())).isFalse();
+    }
+
+    private PeerReply requestTreeRoot(PartitionId of) {
+        int minN = n1.context.placement().sharedMinReplicaCounts(of, N2).first();
+        return n1.serve(new RepairRequest.TreeNode(1, n1.context.epoch(), of, minN, 0, 0));
     }
 }

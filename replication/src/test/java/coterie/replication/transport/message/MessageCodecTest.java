@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.PeerRequest.ReadRange;
-import coterie.replication.transport.message.RollbackMessage.WitnessReply;
-import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -107,11 +105,9 @@ class MessageCodecTest {
                 });
     }
 
-    /** {@link MessageLayoutTest} checks how the older layouts are decoded. */
-    private static List<Integer> bytesSinceOlderReleases(Message message) {
+    /** The lengths of the optional fields at the end of a message. */
+    private static List<Integer> optionalBytes(Message message) {
         return switch (message) {
-            case WitnessRequest _ -> List.of(2 * Long.BYTES, 4 * Long.BYTES);
-            case WitnessReply _ -> List.of(2 * Long.BYTES, 3 * Long.BYTES, 5 * Long.BYTES);
             case RepairRequest.CollectTombstones request ->
                     List.of(timesBytes(request.storedAtMillis()));
             case NodeMessage.ClockMessage.ClockReading _ ->
@@ -133,20 +129,20 @@ class MessageCodecTest {
                 message -> {
                     byte[] bytes = encode(message);
                     for (int length = 0; length < bytes.length; length++) {
-                        if (bytesSinceOlderReleases(message).contains(bytes.length - length)) {
-                            continue; // this prefix is a complete message of that release
+                        if (optionalBytes(message).contains(bytes.length - length)) {
+                            continue; // this prefix is a complete message
                         }
                         byte[] truncated = Arrays.copyOf(bytes, length);
-                        boolean endsWhereAnOlderReleaseDoes =
+                        boolean lacksOnlyOptionalFields =
                                 switch (message) {
                                     case PeerReply.ForwardReply(_, _, WriteOutcome.Written _) ->
-                                            length >= bytes.length - 2;
+                                            length == bytes.length - 1;
                                     case WriteRequest.ForwardWrite _ -> length == bytes.length - 3;
-                                    case RepairRequest.IsWhole _ -> length == bytes.length - 1;
+
                                     case PeerRequest.AcceptLoss _ -> length == bytes.length - 2;
                                     default -> false;
                                 };
-                        if (endsWhereAnOlderReleaseDoes) {
+                        if (lacksOnlyOptionalFields) {
                             assertThat(encode(decodeKnown(truncated))).startsWith(truncated);
                             continue;
                         }

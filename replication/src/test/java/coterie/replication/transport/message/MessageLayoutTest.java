@@ -294,14 +294,12 @@ class MessageLayoutTest {
                 new PeerRequest.AcceptLoss(ID, EPOCH, partition, null), "1e" + HEADER + "003f");
         assertLayout(
                 new PeerRequest.AcceptLoss(ID, EPOCH, partition, "b"), "1e" + HEADER + "003f0162");
-        assertLayout(
-                new RepairReply.Verified(ID, EPOCH, true, List.of(KEY)),
-                "94" + HEADER + "0301" + KEY_BYTES);
+
         ReplicatedRecord lost = new ReplicatedRecord(Siblings.LOST, 3);
         assertLayout(
                 new PeerReply.ReadReply(ID, EPOCH, lost, false, false, true, true),
                 "81" + HEADER + "0c03" + "01000000004c4f535402" + "010000" + "00" + "00");
-        assertLayout(new RepairRequest.IsWhole(ID, EPOCH, partition, 2), "1f" + HEADER + "003f02");
+
         assertLayout(
                 new PeerReply.LossAccepted(ID, EPOCH, 3, true, false, true),
                 "9e" + HEADER + "0205");
@@ -398,7 +396,7 @@ class MessageLayoutTest {
     }
 
     @Test
-    void encodesRollbackMessagesAndDecodesTheirOldFormat() throws MalformedException {
+    void encodesRollbackMessages() {
         String header = "0000000000000000" + "0000000000000005" + "00000000000000ab";
         String checkpoint = "0000000000000007";
         String progress = "0000000000000008" + "0000000000000009";
@@ -414,19 +412,6 @@ class MessageLayoutTest {
         assertLayout(
                 new PeerReply.Stored(ID, EPOCH, new PositionReport(EPOCH, 0xAB, 8, 9)),
                 "82" + HEADER + "00000000000000ab" + progress);
-
-        assertThat(decoded("a3" + header + checkpoint))
-                .isEqualTo(new WitnessRequest(EPOCH, 0xAB, 7, 0, 0, PurgeReport.NONE));
-        assertThat(decoded("a3" + header + checkpoint + progress))
-                .isEqualTo(new WitnessRequest(EPOCH, 0xAB, 7, 8, 9, PurgeReport.NONE));
-        assertThat(decoded("a4" + header + checkpoint + progress + watermark))
-                .as("what 0.8.0 sends is a guess")
-                .isEqualTo(new WitnessReply(EPOCH, 0xAB, 7, 8, 9, PurgeReport.NONE, 10));
-        assertThat(decoded("a4" + header + checkpoint + progress))
-                .isEqualTo(new WitnessReply(EPOCH, 0xAB, 7, 8, 9));
-        assertThat(decoded("a4" + header + checkpoint))
-                .isEqualTo(
-                        new WitnessReply(EPOCH, 0xAB, 7, WitnessReply.POSITION_NOT_SUPPORTED, 0));
     }
 
     @Test
@@ -462,11 +447,6 @@ class MessageLayoutTest {
         assertLayout(
                 new ClockMessage.ClockReading(EPOCH, 0xAB, 7, 8, 9),
                 "a7" + header + "0000000000000007" + "0000000000000008" + "0000000000000009");
-    }
-
-    private static Message decoded(String hex) throws MalformedException {
-        byte[] bytes = HexFormat.of().parseHex(hex);
-        return ((MessageCodec.KnownMessage) MessageCodec.decode(bytes, 0, bytes.length)).message();
     }
 
     @Test

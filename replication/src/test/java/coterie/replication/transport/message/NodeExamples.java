@@ -29,12 +29,11 @@ final class NodeExamples {
         PartitionId partition = PartitionId.of(random.nextInt(4_096));
         int shardCount = random.nextInt(1, 257);
         long millis = random.nextLong(1, 1L << 42);
-        return switch (random.nextInt(9)) {
+        return switch (random.nextInt(8)) {
             case 0 -> new PeerRequest.IsCopied(id, epoch, partition, "b", random.nextLong());
             case 1 -> new PeerReply.Copied(id, epoch, shardCount, random.nextBoolean());
-            case 2 -> new RepairRequest.IsWhole(id, epoch, partition, random.nextInt(1, 10));
-            case 3 -> new PeerRequest.AcceptLoss(id, epoch, partition, "b");
-            case 4 ->
+            case 2 -> new PeerRequest.AcceptLoss(id, epoch, partition, "b");
+            case 3 ->
                     new PeerReply.LossAccepted(
                             id,
                             epoch,
@@ -42,9 +41,9 @@ final class NodeExamples {
                             random.nextBoolean(),
                             random.nextBoolean(),
                             random.nextBoolean());
-            case 5 -> new ClockMessage.ReadClock(epoch, id);
-            case 6 -> new ClockMessage.ClockReading(epoch, id, millis, millis + 1, millis + 2);
-            case 7 ->
+            case 4 -> new ClockMessage.ReadClock(epoch, id);
+            case 5 -> new ClockMessage.ClockReading(epoch, id, millis, millis + 1, millis + 2);
+            case 6 ->
                     new HealthMessage.HealthReport(
                             epoch,
                             Gen.oneOf(List.of(Health.HEALTHY, Health.DISK_FULL, Health.CUT_OFF))
