@@ -70,6 +70,7 @@ public final class Shard {
     private final RepairResponder repairResponder;
     private final Scrub scrub;
     private final CorruptRecords corruptRecords;
+    private final List<PartitionId> partitions;
     private final int shardCount;
     private final ExpiryLoop expiry;
     private final Transfers transfers;
@@ -91,6 +92,7 @@ public final class Shard {
         this.context = context;
         dependencies.engine().setRegionCount(context.rings().readRing().regions().size());
         DroppedHintRepair droppedHintRepair = new DroppedHintRepair(context);
+        this.partitions = partitions;
         this.shardCount = shardCount;
         this.corruptRecords = new CorruptRecords(context, droppedHintRepair);
         PrunedContextEntries prunedEntries = new PrunedContextEntries();
@@ -176,6 +178,9 @@ public final class Shard {
             context.activeOperations().onRingChanged();
             epochFilter.onRingChanged();
             hintDelivery.onRingChanged();
+        }
+        if (before.needsMigration()) {
+            corruptRecords.searchForOldLostKeys(partitions);
         }
         context.trust().onMetadataChanged(before);
         coordinator.readChecks().onMetadataChanged(before, metadata);

@@ -304,7 +304,7 @@ class LegacyLossesTest extends LossScenario {
         plant(Stored.UNMARKED_KEY, 2, List.of(owner));
 
         migrate();
-        cluster.node(owner).repair().startScrub(() -> {});
+
         settle();
 
         assertThat(get(2)).isEqualTo("found");

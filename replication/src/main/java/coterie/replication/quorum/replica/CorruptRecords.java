@@ -137,6 +137,15 @@ public final class CorruptRecords {
         return lostKeys.mayNeedConversion(partition);
     }
 
+    /**
+     * Called at the end of a migration. An old release marked a partition only once all replicas
+     * had responded for its corrupt record. If one was down, nothing else would lead to that record
+     * before a new or damaged replica has overlooked it.
+     */
+    public void searchForOldLostKeys(List<PartitionId> partitions) {
+        lostKeys.search(partitions);
+    }
+
     /** Whether only this replica knows of a loss, so that a new one would report absent keys. */
     public boolean hasUnsharedLoss(PartitionId partition) {
         return shard.trust().markedLosses().lostN(partition) > 0 || mayHideLostKeys(partition);

@@ -12,10 +12,12 @@ import coterie.storage.RecordLookup;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Scan;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.merkle.TreeQuery;
 import coterie.storage.version.Siblings;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -45,6 +47,9 @@ final class LostKeys {
 
     /** The partitions that are known to have no lost key of an older cluster version. */
     private final Set<PartitionId> converted = new TreeSet<>();
+
+    /** The partitions that may have such a key although they have no marker. */
+    private final NavigableSet<PartitionId> unsearched = new TreeSet<>();
 
     private boolean isScanning;
     private volatile Losses known = Losses.NONE;
@@ -128,11 +133,18 @@ final class LostKeys {
 
     /** Whether a lost key may still have the form of a cluster version before 0.8. */
     boolean mayNeedConversion(PartitionId partition) {
-        return marked().contains(partition) && !converted.contains(partition);
+        return unsearched.contains(partition)
+                || (marked().contains(partition) && !converted.contains(partition));
     }
 
     boolean mayNeedConversion() {
-        return !converted.containsAll(marked());
+        return !unsearched.isEmpty() || !converted.containsAll(marked());
+    }
+
+    /** See {@link CorruptRecords#searchForOldLostKeys}. */
+    void search(List<PartitionId> partitions) {
+        unsearched.addAll(partitions);
+        scanNext();
     }
 
     /** Notices the keys that were written since. It asks no peer about the others. */
@@ -175,6 +187,36 @@ final class LostKeys {
                 new Search(partition).start();
             }
         }
+        if (!isScanning && !unsearched.isEmpty()) {
+            isScanning = true;
+            searchIfItHasSingleCopies(unsearched.first());
+        }
+    }
+
+    /** The old form has N = 1, so the trees rule it out for most partitions. */
+    private void searchIfItHasSingleCopies(PartitionId partition) {
+        shard.engine()
+                .readTreeNode(
+                        TreeQuery.root(partition, 1),
+                        all ->
+                                shard.engine()
+                                        .readTreeNode(
+                                                TreeQuery.root(partition, 2),
+                                                shared -> {
+                                                    if (all != null
+                                                            && shared != null
+                                                            && all.trusted()
+                                                            && shared.trusted()
+                                                            && all.digest()
+                                                                    .equals(shared.digest())) {
+                                                        unsearched.remove(partition);
+                                                        isScanning = false;
+                                                        shard.environment()
+                                                                .schedule(0, this::scanNext);
+                                                    } else {
+                                                        new Search(partition).start();
+                                                    }
+                                                }));
     }
 
     /** Lists or accepts a partition's lost keys, and clears its marker if none remains. */
@@ -260,6 +302,7 @@ final class LostKeys {
             isScanning = false;
             if (converts) {
                 converted.add(partition);
+                unsearched.remove(partition);
             }
             // A listed key whose record is corrupt again needs the marker too.
             if (hasLostKeys || partitionsOfKeys().contains(partition)) {
