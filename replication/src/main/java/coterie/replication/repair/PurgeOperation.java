@@ -22,7 +22,6 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Purges one batch of tombstones, and prunes contexts, on all replicas in two phases. First all
@@ -41,7 +40,6 @@ final class PurgeOperation extends Operation<Set<Key>>
     private final TombstoneCollector collector;
     private final List<NodeId> peers;
     private final PartitionId partition;
-    private final @Nullable Key after;
     private List<Purge> purges;
 
     /** See {@link RepairRequest.CollectTombstones#storedAtMillis}. */
@@ -54,11 +52,9 @@ final class PurgeOperation extends Operation<Set<Key>>
     /**
      * The batch to purge.
      *
-     * @param after a key before the batch, from which releases before 0.8.0 search their index
      * @param entries those with the same replication factor
      */
-    record PurgeBatch(
-            PartitionId partition, @Nullable Key after, List<PurgeLookup.Entry> entries) {}
+    record PurgeBatch(PartitionId partition, List<PurgeLookup.Entry> entries) {}
 
     /**
      * @param collector the local collector
@@ -75,7 +71,6 @@ final class PurgeOperation extends Operation<Set<Key>>
         this.collector = collector;
         this.peers = peers;
         this.partition = batch.partition();
-        this.after = batch.after();
         this.purges = batch.entries().stream().map(PurgeLookup.Entry::purge).toList();
         this.storedAtMillis =
                 batch.entries().stream()
@@ -105,7 +100,6 @@ final class PurgeOperation extends Operation<Set<Key>>
                 shard().epoch(),
                 partition,
                 phase,
-                after,
                 purges,
                 phase == Phase.DROP ? storedAtMillis : List.of());
     }

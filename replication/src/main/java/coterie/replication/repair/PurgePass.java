@@ -75,7 +75,6 @@ final class PurgePass {
      */
     void takeTurn(Runnable onNextTurn, Runnable onDone) {
         runningTurns++;
-        Key after = position;
         gather(
                 new ArrayList<>(),
                 MAX_PAGES_PER_TURN,
@@ -84,7 +83,6 @@ final class PurgePass {
                         onNextTurn.run();
                     }
                     lookUpAndPropose(
-                            after,
                             keys,
                             () -> {
                                 runningTurns--;
@@ -137,7 +135,7 @@ final class PurgePass {
         isScanned = position == null;
     }
 
-    private void lookUpAndPropose(@Nullable Key after, List<Key> keys, Runnable onDone) {
+    private void lookUpAndPropose(List<Key> keys, Runnable onDone) {
         if (keys.isEmpty()) {
             onDone.run();
             return;
@@ -150,14 +148,14 @@ final class PurgePass {
         Consumer<@Nullable List<PurgeLookup.Entry>> onFound =
                 entries -> {
                     hasMissedRows |= entries == null;
-                    propose(after, entries == null ? List.of() : entries, onDone);
+                    propose(entries == null ? List.of() : entries, onDone);
                 };
         shard.environment()
                 .schedule(pauseNanos, () -> collector.findPurgeable(partition, keys, onFound));
     }
 
     /** A proposal has one replica count, and either tombstones or contexts. */
-    private void propose(@Nullable Key after, List<PurgeLookup.Entry> entries, Runnable onDone) {
+    private void propose(List<PurgeLookup.Entry> entries, Runnable onDone) {
         if (entries.isEmpty()) {
             onDone.run();
             return;
@@ -182,13 +180,13 @@ final class PurgePass {
                     batch.stream()
                             .map(PurgeLookup.Entry::indexed)
                             .forEach(row -> declined.record(row, purged.contains(row.key())));
-                    propose(after, remaining, onDone);
+                    propose(remaining, onDone);
                 };
         new PurgeOperation(
                         shard,
                         collector,
                         shard.placement().readReplicas(partition).followers(replicaCount),
-                        new PurgeOperation.PurgeBatch(partition, after, batch),
+                        new PurgeOperation.PurgeBatch(partition, batch),
                         onEnded)
                 .start();
     }

@@ -122,7 +122,7 @@ class TombstoneCollectorTest {
         PeerReply reply =
                 n1.serve(
                         new CollectTombstones(
-                                1, n1.context.epoch(), partition, phase, null, List.of(purge)));
+                                1, n1.context.epoch(), partition, phase, List.of(purge)));
         return ((RepairReply.Collected) reply).indexes().get(0);
     }
 
@@ -329,7 +329,7 @@ class TombstoneCollectorTest {
         PeerReply reply =
                 n1.serve(
                         new CollectTombstones(
-                                1, n1.context.epoch(), partition, Phase.AGREE, null, purges));
+                                1, n1.context.epoch(), partition, Phase.AGREE, purges));
 
         assertThat(((RepairReply.Collected) reply).indexes().stream()).containsExactly(1);
     }

@@ -49,7 +49,6 @@ class RepairResponderTest {
                                 EPOCH,
                                 PARTITION,
                                 RepairRequest.Phase.DROP,
-                                null,
                                 List.of(
                                         new Purge(otherVersion),
                                         new Purge(

@@ -190,7 +190,6 @@ class RepairTest {
                             Epoch.FIRST,
                             cluster.partition(),
                             RepairRequest.Phase.DROP,
-                            null,
                             List.of(new Purge(ExpectedVersion.of(cluster.key(), record)))));
         }
         cluster.settle();

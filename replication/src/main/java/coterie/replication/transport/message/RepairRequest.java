@@ -194,7 +194,6 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
      * Runs one phase of purging records that hold only tombstones, and of pruning the contexts of
      * other records. The reply is {@link RepairReply.Collected}.
      *
-     * @param after the key after which the peer starts scanning for these records, or null
      * @param tombstones 1 to {@value #MAX_TOMBSTONES} entries, in storage order
      * @param storedAtMillis for each entry of a drop, the latest purge time at which a replica
      *     stored it
@@ -204,7 +203,6 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
             Epoch epoch,
             PartitionId partition,
             Phase phase,
-            @Nullable Key after,
             List<Purge> tombstones,
             List<Long> storedAtMillis)
             implements RepairRequest<RepairReply.Collected> {
@@ -212,13 +210,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         private static final List<Phase> PHASES = List.of(Phase.values());
 
         public CollectTombstones(
-                long id,
-                Epoch epoch,
-                PartitionId partition,
-                Phase phase,
-                @Nullable Key after,
-                List<Purge> tombstones) {
-            this(id, epoch, partition, phase, after, tombstones, List.of());
+                long id, Epoch epoch, PartitionId partition, Phase phase, List<Purge> tombstones) {
+            this(id, epoch, partition, phase, tombstones, List.of());
         }
 
         @Override
@@ -230,7 +223,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         public void encode(Output out) {
             out.u16(partition.value());
             out.u8(phase.ordinal());
-            MessageFields.putOptionalKey(out, after);
+            MessageFields.putOptionalKey(out, null);
             MessageFields.putVersions(out, tombstones.stream().map(Purge::expected).toList());
             if (hasContexts()) {
                 MessageFields.putContexts(
@@ -248,7 +241,8 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
                 throws MalformedException {
             PartitionId partition = MessageFields.readPartition(in);
             int phase = MessageFields.requireAtMost(PHASES.size() - 1, in.u8(), "phases");
-            Key after = MessageFields.readOptionalKey(in);
+            // Release 0.9.0 sends a key here, which no receiver uses.
+            Key _ = MessageFields.readOptionalKey(in);
             List<ExpectedVersion> versions = MessageFields.readVersions(in, MAX_TOMBSTONES);
             List<CausalContext> prunableContexts =
                     hasContexts ? MessageFields.readContexts(in, MAX_TOMBSTONES) : List.of();
@@ -263,7 +257,6 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
                     epoch,
                     partition,
                     PHASES.get(phase),
-                    after,
                     tombstones,
                     MessageFields.readTrailingTimes(in, MAX_TOMBSTONES));
         }

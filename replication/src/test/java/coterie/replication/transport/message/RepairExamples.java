@@ -111,7 +111,6 @@ final class RepairExamples {
                             epoch,
                             partition,
                             Gen.oneOf(List.of(RepairRequest.Phase.values())).generate(random),
-                            optionalKey(random),
                             Gen.lists(PURGES, 0, 9).generate(random),
                             Gen.lists(Gen.longs(), 0, 9).generate(random));
         };

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.replication.testkit.Frames;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -86,13 +87,12 @@ class RepairLayoutTest {
                         EPOCH,
                         PARTITION,
                         RepairRequest.Phase.AGREE,
-                        null,
                         List.of(new Purge(VERSION))),
                 "13" + HEADER + "003f" + "00" + "00" + "01" + KEY_BYTES + DIGEST_BYTES);
         assertLayout(
                 new RepairRequest.CollectTombstones(
-                        ID, EPOCH, PARTITION, RepairRequest.Phase.DROP, KEY, List.of()),
-                "13" + HEADER + "003f" + "01" + "01" + KEY_BYTES + "00");
+                        ID, EPOCH, PARTITION, RepairRequest.Phase.DROP, List.of()),
+                "13" + HEADER + "003f" + "01" + "00" + "00");
         assertLayout(
                 new RepairRequest.VerifiedWithAll(ID, EPOCH, PARTITION, 3_000),
                 "14" + HEADER + "003f" + "00000bb8");
@@ -102,6 +102,31 @@ class RepairLayoutTest {
         assertLayout(
                 new RepairRequest.FindMissing(ID, EPOCH, PARTITION, List.of(VERSION)),
                 "16" + HEADER + "003f" + "01" + KEY_BYTES + DIGEST_BYTES);
+    }
+
+    @Test
+    void skipsTheKeyThatRelease090SendsBeforeTombstones() {
+        byte[] bytes =
+                HexFormat.of()
+                        .parseHex(
+                                "13"
+                                        + HEADER
+                                        + "003f"
+                                        + "01"
+                                        + "01"
+                                        + KEY_BYTES
+                                        + "01"
+                                        + KEY_BYTES
+                                        + DIGEST_BYTES);
+
+        assertThat(Frames.decode(bytes))
+                .isEqualTo(
+                        new RepairRequest.CollectTombstones(
+                                ID,
+                                EPOCH,
+                                PARTITION,
+                                RepairRequest.Phase.DROP,
+                                List.of(new Purge(VERSION))));
     }
 
     @Test
@@ -127,7 +152,6 @@ class RepairLayoutTest {
                         EPOCH,
                         PARTITION,
                         RepairRequest.Phase.AGREE,
-                        null,
                         List.of(new Purge(VERSION, PRUNABLE))),
                 "17"
                         + HEADER
