@@ -169,7 +169,7 @@
                                     <goal>mutationCoverage</goal>
                                 </goals>
                                 <configuration>
-                                    <targetClasses>*.Claim*,*.ReplicaTrust,*.DamageReporter,*.RangeLosses,*.LostRange,*.LegacyLoss*,*.CorruptRecords,*.LostKeys*,*.RecordRecovery*</targetClasses>
+                                    <targetClasses>*.Claim*,*.ReplicaTrust,*.DamageReporter,*.RangeLosses,*.LostRange,*.MarkedLosses,*.CorruptRecords,*.LostKeys*,*.RecordRecovery*</targetClasses>
                                     <targetTests>*.quorum.replica.*Test,*.ClaimTest,*.ReplicaTrustTest,*.*Lost*Test,*.*LossesTest,*.AntiEntropyTest</targetTests>
                                     <mutationThreshold>85</mutationThreshold>
                                     <reportsDirectory>target/mutations/losses</reportsDirectory>

@@ -532,11 +532,6 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
         }
     }
 
-    @Override
-    public Epoch highestKnownEpoch() {
-        return reachability.highestEpoch();
-    }
-
     /** A member that becomes reachable again is sent its hints immediately. */
     void onReachabilityChanged(NodeId member, boolean isReachable) {
         memberListener.accept(member);

@@ -27,7 +27,6 @@ final class Reachability implements GossipPort, GossipListener {
     private final Gossiper gossiper;
     private final Set<NodeId> unreachableMembers = new TreeSet<>();
     private volatile Set<NodeId> unreachableSnapshot = Set.of();
-    private volatile Epoch highestEpoch;
 
     /**
      * @param firstShard the shard on whose mailbox this object runs
@@ -36,7 +35,6 @@ final class Reachability implements GossipPort, GossipListener {
         this.node = node;
         this.firstShard = firstShard;
         this.shard = firstShard.context();
-        this.highestEpoch = shard.epoch();
         this.gossiper =
                 new Gossiper(
                         shard.self(),
@@ -53,7 +51,6 @@ final class Reachability implements GossipPort, GossipListener {
         if (unreachableMembers.retainAll(members)) {
             unreachableSnapshot = Set.copyOf(unreachableMembers);
         }
-        highestEpoch = gossiper.highestEpoch();
     }
 
     /** Starts probing. */
@@ -78,11 +75,6 @@ final class Reachability implements GossipPort, GossipListener {
         return !unreachableSnapshot.contains(member);
     }
 
-    /** The highest ring epoch that any member has reported. */
-    Epoch highestEpoch() {
-        return highestEpoch;
-    }
-
     @Override
     public void onReachabilityChanged(NodeId member, boolean reachable) {
         shard.recordEvent(reachable ? Event.MEMBER_REACHABLE_AGAIN : Event.MEMBER_UNREACHABLE);
@@ -102,7 +94,6 @@ final class Reachability implements GossipPort, GossipListener {
 
     @Override
     public void onNewerEpoch(NodeId from, Epoch epoch) {
-        highestEpoch = epoch;
         shard.fetchRing(from);
     }
 

@@ -5,7 +5,6 @@ import coterie.replication.api.Quorum;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.transport.message.TransferStatus;
-import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PreferenceList;
@@ -72,9 +71,6 @@ public interface ClusterView {
     default long readLatencyNanos(NodeId peer) {
         return 0;
     }
-
-    /** The highest ring epoch that any member has reported, and at least this node's own. */
-    Epoch highestKnownEpoch();
 
     /**
      * The cluster-wide progress of the current ring change, as last reported by the leader: the

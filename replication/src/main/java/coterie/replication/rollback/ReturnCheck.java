@@ -168,8 +168,7 @@ record ReturnCheck(
                         && !members.removed.containsAll(pending)
                         && (!isRolledBack || isStillRefused());
         // One member may know of the rollback, and only another one of the purge. A copy that has
-        // heard of
-        // a later purge therefore shares nothing for as long as a possible witness has not replied.
+        // heard of a later purge therefore shares nothing until every possible witness has replied.
         boolean mayBeOutdated =
                 !progress.hasServed && !isAccepted && (isFromThePast || purge != null);
         boolean isQuarantined =

@@ -424,8 +424,7 @@ public final class RollbackGuard implements RollbackWitnesses {
                 && currentAtSavedNanos == null
                 && (!check.hasPast() || check.awaitsAllMembers())) {
             // If the node crashed before this save, its next start would take the directory for a
-            // new one, or
-            // wait for all members again.
+            // new one, or wait for all members again.
             currentAtSavedNanos = environment.nanos();
             witness.save();
         }

@@ -28,7 +28,7 @@ public interface MemberSafety {
 
     boolean hasCorruptShard();
 
-    /** Includes the losses, so that older releases do not call them safe. */
+    /** Includes the {@link #losses}. */
     long unrepairedRows();
 
     /** The number of lost keys and ranges. */

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 
 /**
  * Remembers the keys whose local rows are corrupt, and repeats their repair until they are whole.
@@ -71,10 +70,6 @@ public final class CorruptKeys {
     /** The first keys. Thread-safe. */
     public List<String> names() {
         return names;
-    }
-
-    public Stream<Key> keys() {
-        return keys.stream();
     }
 
     public boolean contains(Key key) {

@@ -20,7 +20,6 @@ import coterie.replication.membership.metadata.MemberAddress;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.migration.StoredMetadata;
 import coterie.ring.ClusterId;
-import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
@@ -107,11 +106,6 @@ class JoinHandlerTest {
         @Override
         public Health healthOf(NodeId member) {
             return member.equals(N2) ? healthOfN2 : Health.HEALTHY;
-        }
-
-        @Override
-        public Epoch highestKnownEpoch() {
-            return metadata.membership().epoch();
         }
     }
 

@@ -1,5 +1,7 @@
 package coterie.replication.repair;
 
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
+
 import static coterie.storage.LossMarker.ALL_COPIES;
 import static coterie.storage.LossMarker.LOCAL_COPIES;
 import static coterie.storage.LossMarker.SINGLE_COPIES;

@@ -239,9 +239,4 @@ public final class Gossiper {
         MemberLiveness liveness = livenessTable.get(member);
         return liveness == null ? 0 : liveness.load();
     }
-
-    /** Returns the highest ring epoch seen on any node, including this one. */
-    public Epoch highestEpoch() {
-        return highestEpoch;
-    }
 }

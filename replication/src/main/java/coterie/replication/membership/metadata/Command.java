@@ -240,10 +240,7 @@ public sealed interface Command {
      */
     record BeginEpoch() implements Command {}
 
-    /**
-     * Sets the number of primaries of strong keys, unless it is already set. Releases without
-     * strong keys ignore this command, so it is proposed only if no member runs one.
-     */
+    /** Sets the number of primaries of strong keys, unless it is already set. */
     record SetStrongCopies(int copies) implements Command {}
 
     /**

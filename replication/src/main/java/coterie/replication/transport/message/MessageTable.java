@@ -75,6 +75,7 @@ final class MessageTable {
                     row(0x1C, RepairRequest.Segments.class, RepairRequest.Segments::decode),
                     row(0x1D, PeerRequest.IsCopied.class, PeerRequest.IsCopied::decode),
                     row(0x1E, PeerRequest.AcceptLoss.class, PeerRequest.AcceptLoss::decode),
+                    // 0x1F is retired, and must not be reused.
                     row(0x20, AcceptorCall.class, AcceptorCall::decode),
                     row(0x21, RegisterRequest.Propose.class, RegisterRequest.Propose::decode),
                     row(0x22, RegisterRequest.Fetch.class, RegisterRequest.Fetch::decode),
@@ -86,7 +87,7 @@ final class MessageTable {
                     row(0x31, AwaitChanges.class, AwaitChanges::decode),
                     row(0x32, FeedPeerRequest.Stamps.class, FeedPeerRequest.Stamps::decode),
                     row(0x33, FeedPeerRequest.Watch.class, FeedPeerRequest.Watch::decode),
-                    // Replies, and one-way messages that an older node may ignore.
+                    // Replies and one-way messages. A node ignores those that it does not know.
                     row(0x81, PeerReply.ReadReply.class, PeerReply.ReadReply::decode),
                     row(0x82, Stored.class, Stored::decode),
                     row(0x83, PeerReply.ForwardReply.class, PeerReply.ForwardReply::decode),
@@ -161,7 +162,7 @@ final class MessageTable {
         }
     }
 
-    /** A second layout, which has its own kind because an older node would misread it. */
+    /** A second layout of a message, which has its own kind. */
     record Extension<M extends Message>(int kind, Predicate<M> isNeeded, Decoder<M> decoder) {}
 
     MessageTable(Row<?>... rows) {

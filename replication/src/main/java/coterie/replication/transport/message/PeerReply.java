@@ -51,10 +51,9 @@ public sealed interface PeerReply extends Message
      * @param verified whether a strict read may count this reply
      * @param matchesDigest whether the record matches {@link PeerRequest.Read#knownDigest}, in
      *     which case an empty record is sent instead
-     * @param isLost whether the record has no write, and corruption may be the reason. Older nodes
-     *     neither set nor read this flag
+     * @param isLost whether the record has no write, and corruption may be the reason
      * @param isUndecided whether the record is empty, and only another replica can tell whether
-     *     corruption is the reason. From cluster version 0.8
+     *     corruption is the reason
      */
     record ReadReply(
             long id,

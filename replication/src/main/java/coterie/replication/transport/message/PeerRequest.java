@@ -96,8 +96,6 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
 
         private static final int WITH_HINTS = 1;
         private static final int WITH_KNOWN_DIGEST = 2;
-
-        /** Older nodes ignore it. */
         private static final int ONLY_MARKERS = 4;
 
         /** Creates a read whose reply always includes the record. */
@@ -196,7 +194,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
 
     /**
      * Checks that the shard that owns the partition is alive. It replies immediately with {@link
-     * PeerReply.Ack}. An older node rejects the request, which also proves that it is alive.
+     * PeerReply.Ack}.
      */
     record Probe(long id, Epoch epoch, PartitionId partition)
             implements PeerRequest<PeerReply.Ack> {
@@ -263,7 +261,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     /**
      * An operator gives up all lost keys and ranges of the partition's shard.
      *
-     * @param bucket limits that to a dropped bucket's ranges, from cluster version 0.7
+     * @param bucket limits that to a dropped bucket's ranges
      */
     record AcceptLoss(long id, Epoch epoch, PartitionId partition, @Nullable String bucket)
             implements PeerRequest<PeerReply.LossAccepted> {

@@ -128,7 +128,6 @@ class GossiperTest {
         gossiper.onMessage(N2, new Gossip.Ping(0, new Epoch(4), 0, List.of()));
         gossiper.onMessage(N3, new Gossip.Ping(0, new Epoch(3), 0, List.of()));
 
-        assertThat(gossiper.highestEpoch()).isEqualTo(new Epoch(4));
         assertThat(fixture.notifications).containsExactly("n2 epoch 4");
     }
 
