@@ -1,11 +1,5 @@
 package coterie.conventions;
 
-import java.util.List;
-
-import java.util.EnumSet;
-
-import coterie.replication.membership.metadata.ClusterVersion;
-
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -20,6 +14,9 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import coterie.replication.membership.metadata.ClusterVersion;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -288,17 +285,32 @@ class ModulesTest {
                 .check(allClasses);
     }
 
-    /** After {@link ClusterVersion#PREVIOUS} has risen, this names the checks that can be deleted. */
-@Test
-void onlyMigrationPackagesNameAVersionThatEveryServingClusterHas() {
-List<String> versions = EnumSet.range(ClusterVersion.V0_1, ClusterVersion.PREVIOUS).stream().map(Enum::name).toList();
-noClasses().that().resideOutsideOfPackage("..migration..").and().doNotBelongToAnyOf(ClusterVersion.class)
-.should().getFieldWhere(DescribedPredicate.describe("it is one of " + versions, access -> access.getTargetOwner().isEquivalentTo(ClusterVersion.class) && versions.contains(access.getName())))
-.check(allClasses);
-}
+    /**
+     * After {@link ClusterVersion#PREVIOUS} has risen, this names the checks that can be deleted.
+     */
+    @Test
+    void onlyMigrationPackagesNameAVersionThatEveryServingClusterHas() {
+        List<String> versions =
+                EnumSet.range(ClusterVersion.V0_1, ClusterVersion.PREVIOUS).stream()
+                        .map(Enum::name)
+                        .toList();
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("..migration..")
+                .and()
+                .doNotBelongToAnyOf(ClusterVersion.class)
+                .should()
+                .getFieldWhere(
+                        DescribedPredicate.describe(
+                                "it is one of " + versions,
+                                access ->
+                                        access.getTargetOwner().isEquivalentTo(ClusterVersion.class)
+                                                && versions.contains(access.getName())))
+                .check(allClasses);
+    }
 
-@Test
-void packagesHaveNoDependencyCycles() {
+    @Test
+    void packagesHaveNoDependencyCycles() {
         slices().matching("coterie.(**)").should().beFreeOfCycles().check(allClasses);
     }
 

@@ -82,7 +82,7 @@ public final class ScrubCommand implements Subcommand {
                                 "coterie: warning: "
                                         + id
                                         + " has rows from before an upgrade or a restore. They get"
-                                        + " full checksums once the upgrade is final, and were"
+                                        + " full checksums in the background, and were"
                                         + " compared with their indexes instead");
                     }
                     console.line(

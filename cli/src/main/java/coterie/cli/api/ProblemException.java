@@ -85,11 +85,6 @@ public final class ProblemException extends RequestException {
                 .collect(Collectors.toSet());
     }
 
-    /** Whether the node, or a proxy in front of it, does not have the route. */
-    public boolean isMissingRoute() {
-        return status() == 404 || status() == 405;
-    }
-
     /** Reports a successful response that cannot have come from a Coterie node. */
     public static ProblemException badResponse(String detail, @Nullable Exception cause) {
         ProblemException problem =

@@ -1,7 +1,5 @@
 package coterie.replication.repair;
 
-import coterie.replication.transport.message.PeerRequest.ListPartitions;
-
 import static coterie.storage.LossMarker.ALL_COPIES;
 import static coterie.storage.LossMarker.LOCAL_COPIES;
 import static coterie.storage.LossMarker.SINGLE_COPIES;
@@ -21,7 +19,7 @@ import coterie.replication.shard.ReplicaTrust;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.Reason;
-import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.ring.Epoch;
 import coterie.ring.PartitionId;
 import coterie.ring.Replicas;

@@ -2,7 +2,6 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.Seeds;
 import java.util.ArrayList;
@@ -36,8 +35,8 @@ class AvailabilitySimulationTest {
             List<StrongKeyWorkload> workloads = new ArrayList<>();
             Simulation.run(
                     variant.apply(
-                            Scenario.withRingChanges(seed, seed % 3 == 0 ? 2 : 0, PlantedFault.NONE)
-                                    .atLeast(ClusterVersion.V0_5)),
+                            Scenario.withRingChanges(
+                                    seed, seed % 3 == 0 ? 2 : 0, PlantedFault.NONE)),
                     (_, _, _) -> {},
                     script -> {
                         clusters.add(script.cluster());

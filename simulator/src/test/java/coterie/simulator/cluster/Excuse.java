@@ -14,12 +14,6 @@ enum Excuse {
     /** The operator accepted the losses while the key was destroyed. */
     ACCEPTED_MEANWHILE(50),
 
-    /** Before cluster version 0.8, a loss can be overlooked. */
-    BEFORE_UPGRADE(140),
-
-    /** Before that version, the key's partition was reported, but perhaps only for a lower n. */
-    LOWER_N(45),
-
     /** A new replica began the map again while the only ones that knew of its loss were down. */
     NEW_MAP(2),
 

@@ -22,10 +22,7 @@ public enum Exemption {
      * missed a change of the ring or the bucket. It can miss writes, and be missed until the
      * cluster is safe. If w was lowered, a strict request can miss writes too.
      */
-    OUTDATED_NODE("Outdated nodes"),
-
-    /** A write precedes a change of n or w below cluster version 0.7. */
-    UNFINISHED_UPGRADE("Unfinished upgrades");
+    OUTDATED_NODE("Outdated nodes");
 
     public final String title;
 

@@ -2,7 +2,6 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.testkit.Seeds;
 import java.util.ArrayList;
@@ -38,7 +37,7 @@ class ExpirySimulationTest {
                 base.nodeFailures(),
                 base.latency(),
                 base.repairConfig(),
-                base.churn().atLeast(ClusterVersion.V0_5),
+                base.churn(),
                 base.fault());
     }
 

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import coterie.consensus.paxos.Ballot;
 import coterie.consensus.paxos.PaxosMessage.Prepare;
 import coterie.consensus.paxos.PaxosMessage.Promise;
-import coterie.consensus.paxos.PaxosMessage.Refuse;
 import coterie.replication.Node;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
@@ -17,7 +16,6 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.ProposalResult;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.strong.register.Condition;
@@ -70,25 +68,19 @@ final class LinkFaultCheck implements Interceptor {
         NON_VOTER
     }
 
-    /** The nodes that hold elections as releases before 0.7.0 do. */
-    enum OldNodes {
-        NONE,
-        VICTIM,
-        PEER,
-        ALL_OTHERS,
-        /** A planted fault: no node has a pre-vote, although the cluster version is the latest. */
-        ALL
-    }
-
-    record Case(Fault fault, Role role, int voters, OldNodes oldNodes, long seed) {}
+    /**
+     * @param skipsPreVote a planted fault: nodes campaign without asking first
+     */
+    record Case(Fault fault, Role role, int voters, boolean skipsPreVote, long seed) {}
 
     private final Case test;
     private final SplittableRandom random;
     private final SimulatedCluster cluster;
-    private final Set<NodeId> oldNodes = new TreeSet<>();
+
     private final Set<NodeId> lostLeases = new TreeSet<>();
     private final Set<Ballot> ballots = new TreeSet<>();
     private final Set<String> failures = new LinkedHashSet<>();
+    private boolean skipsPreVote;
     private int requestCount;
 
     LinkFaultCheck(Case test) {
@@ -104,7 +96,7 @@ final class LinkFaultCheck implements Interceptor {
 
     private static Scenario scenario(Case test) {
         int size = test.voters + (test.role == Role.NON_VOTER || test.seed % 2 == 0 ? 1 : 0);
-        boolean isMixed = test.oldNodes != OldNodes.NONE && test.oldNodes != OldNodes.ALL;
+
         Scenario base = Scenario.forTranscript(size, true);
         MembershipChurn churn =
                 new MembershipChurn(
@@ -118,7 +110,7 @@ final class LinkFaultCheck implements Interceptor {
                         MembershipChurn.MAX_DRIFT_PPM,
                         false,
                         LogProtocol.PAXOS,
-                        isMixed ? new VersionPlan(ClusterVersion.V0_6, false) : VersionPlan.LATEST);
+                        VersionPlan.LATEST);
         return new Scenario(
                 test.seed,
                 base.ring(),
@@ -158,24 +150,15 @@ final class LinkFaultCheck implements Interceptor {
                     case NON_VOTER -> nodesExcept(voters).getFirst();
                 };
         NodeId peer = test.role == Role.NON_VOTER ? leader : followers.getLast();
-        oldNodes.addAll(
-                switch (test.oldNodes) {
-                    case NONE -> List.of();
-                    case VICTIM -> List.of(victim);
-                    case PEER -> List.of(peer);
-                    case ALL_OTHERS -> nodesExcept(List.of(victim, peer));
-                    case ALL -> cluster.nodes();
-                });
+        skipsPreVote = test.skipsPreVote;
 
         lostLeases.clear();
         breakLinks(victim, peer);
         advanceMillis(SETTLE_MILLIS);
         NodeId newLeader = leaderOf(nodesExcept(List.of(victim, peer)).getFirst());
         boolean hasLostMajority = victim.equals(leader) && !test.fault.isOfOneLink();
-        boolean hasOldEnd = oldNodes.contains(victim) || oldNodes.contains(peer);
-        require(
-                leader.equals(newLeader) || hasLostMajority || hasOldEnd,
-                "a working leader was deposed");
+
+        require(leader.equals(newLeader) || hasLostMajority, "a working leader was deposed");
         checkService(nodesExcept(List.of(victim.equals(newLeader) ? peer : victim)));
         checkReachability();
         for (SimulatedProcess process : cluster.processes()) {
@@ -190,9 +173,7 @@ final class LinkFaultCheck implements Interceptor {
 
         cluster.network().heal();
         advanceMillis(15_000);
-        require(
-                Objects.equals(newLeader, leaderOf(victim)) || hasOldEnd,
-                "healing deposed the leader");
+        require(Objects.equals(newLeader, leaderOf(victim)), "healing deposed the leader");
         lostLeases.clear();
         checkService(cluster.nodes());
         checkReachability();
@@ -325,7 +306,7 @@ final class LinkFaultCheck implements Interceptor {
         return true;
     }
 
-    /** An old node campaigns without asking, and rejects a pre-vote as an outdated ballot. */
+    /** Records the ballots. The planted fault grants each pre-vote without asking the voter. */
     @Override
     public @Nullable Message alterOutgoing(NodeId from, NodeId to, Message message) {
         if (!(message
@@ -335,14 +316,10 @@ final class LinkFaultCheck implements Interceptor {
         }
         if (ballot.round() != 0) {
             ballots.add(ballot);
-        } else if (oldNodes.contains(from)) {
+        } else if (skipsPreVote) {
             long incarnation = cluster.metadataChecker().voters().incarnationOf(to);
             Promise support = new Promise(generation, slot, ballot, incarnation, null);
             process(from).deliver(to, new ConsensusMessage(epoch, support));
-            return null;
-        } else if (oldNodes.contains(to) && !cluster.network().isBlocked(from, to)) {
-            Refuse rejection = new Refuse(generation, slot, ballot, new Ballot(1, to));
-            process(to).send(from, new ConsensusMessage(epoch, rejection));
             return null;
         }
         return message;

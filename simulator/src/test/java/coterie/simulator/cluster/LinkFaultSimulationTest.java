@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.replication.testkit.Seeds;
 import coterie.simulator.cluster.LinkFaultCheck.Case;
 import coterie.simulator.cluster.LinkFaultCheck.Fault;
-import coterie.simulator.cluster.LinkFaultCheck.OldNodes;
 import coterie.simulator.cluster.LinkFaultCheck.Role;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,18 +17,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Runs the {@link LinkFaultCheck}. */
 class LinkFaultSimulationTest {
 
-    private static final List<OldNodes> MIXED =
-            List.of(OldNodes.VICTIM, OldNodes.PEER, OldNodes.ALL_OTHERS);
-
     @ParameterizedTest
     @CsvSource({
-        "CLOSED_PORT, FOLLOWER, 3, NONE",
-        "CLOSED_PORT, LEADER, 3, VICTIM",
-        "ONE_WAY_TO_PEER, LEADER, 5, NONE",
-        "BROKEN_LINK, LEADER, 3, ALL_OTHERS"
+        "CLOSED_PORT, FOLLOWER, 3",
+        "CLOSED_PORT, LEADER, 3",
+        "ONE_WAY_TO_PEER, LEADER, 5",
+        "BROKEN_LINK, LEADER, 3"
     })
-    void aConnectedMajorityStaysAvailable(Fault fault, Role role, int voters, OldNodes oldNodes) {
-        assertThat(new LinkFaultCheck(new Case(fault, role, voters, oldNodes, 1)).run()).isEmpty();
+    void aConnectedMajorityStaysAvailable(Fault fault, Role role, int voters) {
+        assertThat(new LinkFaultCheck(new Case(fault, role, voters, false, 1)).run()).isEmpty();
     }
 
     @Test
@@ -49,7 +45,7 @@ class LinkFaultSimulationTest {
     @Tag("ci")
     @CsvSource({"CLOSED_PORT, FOLLOWER", "BROKEN_LINK, LEADER"})
     void electionsWithoutAPreVoteAreDetected(Fault fault, Role role) {
-        assertThat(new LinkFaultCheck(new Case(fault, role, 3, OldNodes.ALL, 1)).run())
+        assertThat(new LinkFaultCheck(new Case(fault, role, 3, true, 1)).run())
                 .anyMatch(
                         failure -> failure.matches("the leader does not settle|.* lost its lease"));
     }
@@ -71,18 +67,9 @@ class LinkFaultSimulationTest {
         List<Case> cases = new ArrayList<>();
         for (Fault fault : Fault.values()) {
             for (Role role : Role.values()) {
-                // Each fault and role runs without and with old nodes, and on both numbers of
-                // voters.
-                int voters = random.nextBoolean() ? 3 : 5;
-                OldNodes oldNodes = MIXED.get(random.nextInt(MIXED.size()));
-                cases.add(new Case(fault, role, voters, OldNodes.NONE, random.nextInt(1_000_000)));
-                cases.add(
-                        new Case(
-                                fault,
-                                role,
-                                voters == 3 ? 5 : 3,
-                                oldNodes,
-                                random.nextInt(1_000_000)));
+                for (int voters : List.of(3, 5)) {
+                    cases.add(new Case(fault, role, voters, false, random.nextInt(1_000_000)));
+                }
             }
         }
         return cases;

@@ -88,7 +88,7 @@ final class OutageTrial implements Interceptor {
 
         VersionPlan versions() {
             return this == HELD_UPGRADE || this == HELD_CHANGE_OF_N
-                    ? new VersionPlan(ClusterVersion.V0_6, false)
+                    ? new VersionPlan(ClusterVersion.PREVIOUS, false)
                     : VersionPlan.LATEST;
         }
     }

@@ -15,7 +15,6 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.scan.PrefixDelete;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -148,17 +147,16 @@ final class PlainClient {
         Key key = keysInUse.get(keyIndex);
         oracle.writes(key).forEach(PlainWrite::checkHints);
         boolean isMap = isMap(key);
-        // Older versions touch a value by writing it again.
-        boolean canTouch = !isMap && process.node().metadata().supports(ClusterVersion.V0_5);
+
         switch (random.nextInt(draw.scans() && PlainDraw.ownN(key.bucket()) == null ? 12 : 10)) {
             case 0 -> write(process, key, isMap ? Kind.ADD : Kind.PUT);
             case 1, 2, 3 -> write(process, key, isMap ? Kind.ADD : Kind.OVERWRITE);
             case 4 -> write(process, key, Kind.DELETE);
             case 5, 6 -> {
-                if (canTouch && random.nextBoolean()) {
+                if (!isMap && random.nextBoolean()) {
                     raceWithTouch(process, PlainDraw.pick(random, processes), key);
                 } else {
-                    write(process, key, isMap ? Kind.REMOVE : canTouch ? Kind.TOUCH : Kind.DELETE);
+                    write(process, key, isMap ? Kind.REMOVE : Kind.TOUCH);
                 }
             }
             case 10, 11 -> {
@@ -295,7 +293,7 @@ final class PlainClient {
 
     private void write(SimulatedProcess process, Key key, Kind kind) {
         Intent intent = drawIntent(process, key, kind);
-        if (resends.takes(process, kind)) {
+        if (resends.takes(kind)) {
             writeWithResends(process, intent);
             return;
         }
@@ -317,9 +315,7 @@ final class PlainClient {
         }
         if (response.outcome() instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)) {
             oracle.checkRead(key, response.request(), read);
-            boolean renewsSiblings = process.node().metadata().supports(ClusterVersion.V0_5);
-            if (!read.siblings().isAbsent()
-                    && (renewsSiblings || read.siblings().values().size() == 1)) {
+            if (!read.siblings().isAbsent()) {
                 throw new Violated(Check.AVAILABLE, key, "was not touched");
             }
         }

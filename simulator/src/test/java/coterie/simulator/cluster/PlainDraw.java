@@ -5,7 +5,6 @@ import coterie.replication.api.BucketProperties.Conflict;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.RingSettings;
 import coterie.replication.testkit.VersionPlan;
@@ -62,11 +61,7 @@ record PlainDraw(
                 (basic.contains(action) ? random : extra).nextInt(100) >= action.percentOfSeeds);
 
         Scenario scenario = scenario(seed, actions, random);
-        // Older versions do not track the members' directories.
-        if (!scenario.churn().versions().initial().isAtLeast(ClusterVersion.V0_7)) {
-            actions.remove(Action.START_OLD_DIRECTORY);
-            actions.remove(Action.ROLL_BACK);
-        }
+
         if (actions.stream().noneMatch(Action::isDamage)) {
             actions.remove(Action.ACCEPT_LOSS);
         }
@@ -163,12 +158,7 @@ record PlainDraw(
                         MembershipChurn.MAX_DRIFT_PPM,
                         false,
                         LogProtocol.PAXOS,
-                        // Before 0.7, a loss ignores the replicas of an earlier n.
-                        VersionPlan.of(seed)
-                                .atLeast(
-                                        actions.stream().anyMatch(Action::isDamage)
-                                                ? ClusterVersion.V0_7
-                                                : ClusterVersion.V0_3)),
+                        VersionPlan.of(seed)),
                 PlantedFault.NONE);
     }
 

@@ -3,7 +3,6 @@ package coterie.simulator.cluster;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Losses;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -50,8 +49,7 @@ final class PlainLosses {
     private final SimulatedCluster cluster;
     private final List<Damage> damages = new ArrayList<>();
     private final Set<Key> destroyed = new TreeSet<>();
-    private final Set<Key> destroyedBeforeUpgrade = new TreeSet<>();
-    private final Set<Key> namedBeforeUpgrade = new TreeSet<>();
+
     private final List<Gap> gaps = new ArrayList<>();
 
     /** When each node was left with a corrupt record of the key, so that it knows what it lacks. */
@@ -128,8 +126,7 @@ final class PlainLosses {
         if (!excuseIf(!isNoticeable(key, victim), Excuse.UNNOTICEABLE, key)
                 && !excuseIf(timeline.now() <= acceptsUntilNanos, Excuse.ACCEPTED_MEANWHILE, key)) {
             timeline.record(key, () -> "  no copy is left");
-            boolean isBeforeUpgrade = excuseIf(!sharesLosses(), Excuse.BEFORE_UPGRADE, key);
-            (isBeforeUpgrade ? destroyedBeforeUpgrade : destroyed).add(key);
+            destroyed.add(key);
         }
     }
 
@@ -202,33 +199,6 @@ final class PlainLosses {
                 });
     }
 
-    boolean sharesLosses() {
-        return timeline.metadata().supports(ClusterVersion.V0_8);
-    }
-
-    /** Older versions can overlook a loss, but one that they name must survive the upgrade. */
-    void checkUpgrade() {
-        if (sharesLosses()) {
-            destroyed.addAll(namedBeforeUpgrade);
-            namedBeforeUpgrade.clear();
-        } else if (!destroyedBeforeUpgrade.isEmpty()) {
-            namedBeforeUpgrade.clear();
-            destroyedBeforeUpgrade.stream()
-                    .filter(key -> isNamed(key) && !mayBeNamedForLowerN(key))
-                    .forEach(namedBeforeUpgrade::add);
-        }
-    }
-
-    /** A report names a partition even if only buckets with a lower n have lost it. */
-    private boolean mayBeNamedForLowerN(Key key) {
-        int n = PlainDraw.inEffect(timeline.metadata(), key.bucket()).lowestN();
-        boolean hasLowerN =
-                timeline.statesSince(0).stream()
-                        .anyMatch(state -> state.replicaCounts().first() < n);
-        return excuseIf(
-                hasLowerN && !reported().keys().contains(key.toString()), Excuse.LOWER_N, key);
-    }
-
     /** A write has replaced or deleted the key. */
     void onReplaced(Key key) {
         onCopyExists(key);
@@ -237,12 +207,11 @@ final class PlainLosses {
     }
 
     void onCopyExists(Key key) {
-        Stream.of(destroyed, destroyedBeforeUpgrade, namedBeforeUpgrade)
-                .forEach(keys -> keys.remove(key));
+        destroyed.remove(key);
     }
 
     void onAcceptance(long timeoutNanos) {
-        Stream.of(destroyed, destroyedBeforeUpgrade, namedBeforeUpgrade).forEach(Set::clear);
+        destroyed.clear();
         corruptedAtNanos.clear();
         cluster.partitioner().all().stream().filter(this::mayBeLost).forEach(acceptedRanges::add);
         acceptsUntilNanos = timeline.now() + timeoutNanos;
@@ -255,10 +224,6 @@ final class PlainLosses {
 
     boolean hasDamage() {
         return !damages.isEmpty();
-    }
-
-    boolean predatesUpgrade(Key key) {
-        return destroyedBeforeUpgrade.contains(key);
     }
 
     boolean mustBeReported(Key key) {
@@ -387,12 +352,9 @@ final class PlainLosses {
     }
 
     boolean isReported(Key key) {
-        return isNamed(key) || reported().keys().size() == Losses.MAX_NAMES;
-    }
-
-    private boolean isNamed(Key key) {
         Losses reported = reported();
         return reported.keys().contains(key.toString())
+                || reported.keys().size() == Losses.MAX_NAMES
                 || reported.partitions().contains(partitionOf(key).value());
     }
 

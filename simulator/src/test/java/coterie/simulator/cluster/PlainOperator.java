@@ -6,7 +6,6 @@ import coterie.replication.api.Losses;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.membership.ProposalResult;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MemberDirectories;
 import coterie.ring.Membership;
@@ -359,8 +358,7 @@ final class PlainOperator {
                         PlainDraw.BUCKET,
                         current.patched(names, PlainDraw.properties(n, random)),
                         fault == PlainClient.Fault.FORGETS_EARLIER_N);
-        boolean patches = timeline.metadata().supports(ClusterVersion.V0_5) && random.nextBoolean();
-        send(patches ? new Command.PatchBucket(names, set) : set, _ -> {});
+        send(random.nextBoolean() ? new Command.PatchBucket(names, set) : set, _ -> {});
     }
 
     /** Like the command, it removes the properties only if every page of keys was deleted. */

@@ -10,7 +10,6 @@ import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -35,7 +34,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -241,9 +239,9 @@ final class PlainOracle {
                                         .allMatch(read ->
                                                 write.settings.stream()
                                                         .allMatch(read::readsOverlap));
-        // A sloppy read need not wait for a damaged replica. Before the upgrade, only that knew.
+        // A sloppy read need not wait for a damaged replica.
         if (found.isAbsent()
-                && (!(isSloppy || losses.predatesUpgrade(key))
+                && (!isSloppy
                         || (!usedFallback
                                 && !request.isOutdated()
                                 && losses.areDamagedReplicasBack(key, request.startNanos())))) {
@@ -386,11 +384,7 @@ final class PlainOracle {
                 checkCounts.merge(Check.NO_SILENT_LOSS, 1, Integer::sum);
             }
             requireTrueLoss(
-                    known.stream()
-                                    .anyMatch(key ->
-                                            mayBeLost(key)
-                                                    || (!isUpgraded(request)
-                                                            && lacksIntactReplica(key, failure)))
+                    known.stream().anyMatch(this::mayBeLost)
                             || partitions.stream()
                                     .anyMatch(partition ->
                                             losses.mayBeLost(request.bucketName(), partition)),
@@ -399,29 +393,7 @@ final class PlainOracle {
         }
     }
 
-    private static boolean isUpgraded(PlainRequest request) {
-        return request.states().getFirst().supports(ClusterVersion.V0_8);
-    }
-
-    /**
-     * Before version 0.8, a replica's state is about its own copy, if another has not responded.
-     */
-    private boolean lacksIntactReplica(Key key, Failure.QuorumNotMet failure) {
-        Map<Boolean, List<Failure.ReplicaReport>> byLoss =
-                failure.replicas().stream()
-                        .collect(
-                                Collectors.partitioningBy(report ->
-                                        report.state() == Failure.ReplicaState.DATA_LOST));
-        return byLoss.get(true).stream()
-                        .allMatch(report -> losses.isHitSince(report.replica().node(), key, 0))
-                && byLoss.get(false).stream()
-                        .anyMatch(report ->
-                                report.state() != Failure.ReplicaState.OK
-                                        || !report.replica().isPrimary());
-    }
-
     void checkReportedLosses() {
-        losses.checkUpgrade();
         Losses reported = losses.reported();
         for (Key key : keys.keySet()) {
             if (reported.keyCount() > 0 && reported.keys().contains(key.toString())) {

@@ -5,7 +5,6 @@ import static coterie.simulator.cluster.PlainSender.NO_RESPONSE;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.simulator.cluster.PlainSender.Response;
 import coterie.simulator.cluster.PlainWrite.Kind;
 import coterie.storage.version.Attempt;
@@ -48,15 +47,10 @@ final class PlainResends {
         this.reusesId = reusesId;
     }
 
-    boolean takes(SimulatedProcess process, Kind kind) {
+    boolean takes(Kind kind) {
         return isEnabled
                 && (kind == Kind.PUT || kind == Kind.OVERWRITE || kind == Kind.ADD)
-                && isUpgraded(process)
                 && random.nextInt(3) == 0;
-    }
-
-    private static boolean isUpgraded(SimulatedProcess process) {
-        return process.node().metadata().supports(ClusterVersion.V0_7);
     }
 
     Response write(SimulatedProcess first, PutRequest put) {
@@ -80,10 +74,7 @@ final class PlainResends {
                 }
                 return response;
             }
-            List<SimulatedProcess> others =
-                    timeline.cluster.servingProcesses().stream()
-                            .filter(PlainResends::isUpgraded)
-                            .toList();
+            List<SimulatedProcess> others = timeline.cluster.servingProcesses();
             if (isLast || others.isEmpty()) {
                 return new Response(response.request(), NO_RESPONSE);
             }

@@ -4,7 +4,6 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Health;
 import coterie.replication.api.Lag;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.safety.ClusterSafety;
 import coterie.replication.safety.Finding;
 import coterie.replication.safety.Verdict;
@@ -104,8 +103,7 @@ final class PlainWorkload {
         if (oracle.losses.hasDamage()) {
             findLosses();
         }
-        // From version 0.8, no change may wait for an acceptance.
-        acceptsLosses = !timeline.metadata().supports(ClusterVersion.V0_8);
+        // No change may wait for an acceptance, so the losses are accepted only afterwards.
         Epoch epochBeforeChanges = timeline.metadata().membership().epoch();
         settle(
                 "a ring change does not end",
@@ -118,8 +116,7 @@ final class PlainWorkload {
                 "a change of n or w does not end",
                 () -> {
                     checkSafety();
-                    return !timeline.bucket().quorumChange().isInProgress()
-                            || !timeline.metadata().supports(ClusterVersion.V0_7);
+                    return !timeline.bucket().quorumChange().isInProgress();
                 });
         if (oracle.keys().stream().anyMatch(oracle.losses::mustBeReported)
                 && !epochBeforeChanges.equals(timeline.metadata().membership().epoch())) {

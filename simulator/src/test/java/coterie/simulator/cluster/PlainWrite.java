@@ -1,6 +1,5 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.membership.metadata.ClusterMetadata;
@@ -165,7 +164,7 @@ final class PlainWrite {
 
     void onSafe() {
         review();
-        exemptions.retainAll(EnumSet.of(Exemption.LOST_DISKS, Exemption.UNFINISHED_UPGRADE));
+        exemptions.retainAll(EnumSet.of(Exemption.LOST_DISKS));
         holders = timeline.cluster.primaries(intent.key, timeline.bucketOf(intent.key).n());
         fallbacks.clear();
         hintTargets.clear();
@@ -197,15 +196,7 @@ final class PlainWrite {
         }
         reviewedEventCount = timeline.eventCount();
         List<ClusterMetadata> states = timeline.statesSince(heldSinceNanos);
-        BucketProperties used =
-                PlainDraw.inEffect(request.states().getFirst(), intent.key.bucket());
-        for (ClusterMetadata state : states) {
-            BucketProperties bucket = PlainDraw.inEffect(state, intent.key.bucket());
-            if (!state.supports(ClusterVersion.V0_7)
-                    && (bucket.n() != used.n() || !bucket.w().equals(used.w()))) {
-                exemptions.add(Exemption.UNFINISHED_UPGRADE);
-            }
-        }
+
         if (mayHaveLostAllCopies(states, this::hasLostDisk)) {
             exemptions.add(Exemption.LOST_DISKS);
         }

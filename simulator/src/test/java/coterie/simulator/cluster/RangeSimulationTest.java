@@ -2,7 +2,6 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.testkit.Seeds;
 import coterie.ring.golden.ExposingSeed;
 import java.util.ArrayList;
@@ -43,7 +42,7 @@ class RangeSimulationTest {
                         churn.maxDriftPpm(),
                         false,
                         churn.logProtocol(),
-                        churn.versions().atLeast(ClusterVersion.V0_3)),
+                        churn.versions()),
                 base.fault());
     }
 

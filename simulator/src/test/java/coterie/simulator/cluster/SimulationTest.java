@@ -2,13 +2,17 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.api.Quorum;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.testkit.Seeds;
 import coterie.replication.testkit.VersionPlan;
 import coterie.storage.core.CorruptShardException;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,9 +77,7 @@ class SimulationTest {
         }
     }
 
-    /**
-     * The kinds of the delivered messages, and "upgrade", in the order of their first occurrence.
-     */
+    /** The kinds of the delivered messages. */
     private static List<String> messagesOf(long seed) {
         Set<String> kinds = new LinkedHashSet<>();
         Simulation.runUntilHealing(
@@ -85,8 +87,24 @@ class SimulationTest {
         return List.copyOf(kinds);
     }
 
-    private static LongStream seedsWith(VersionPlan versions) {
-        return LongStream.range(1, 2_000).filter(seed -> VersionPlan.of(seed).equals(versions));
+    /** Returns the cluster after the run. The listener is called when the operator upgrades it. */
+    private static SimulatedCluster runFirstSeedWith(
+            VersionPlan versions, Consumer<SimulatedCluster> onUpgrade) {
+        long seed =
+                LongStream.range(1, 100)
+                        .filter(candidate -> VersionPlan.of(candidate).equals(versions))
+                        .findFirst()
+                        .orElseThrow();
+        List<SimulatedCluster> clusters = new ArrayList<>();
+        Simulation.run(
+                Scenario.of(seed, 0, 0, PlantedFault.NONE),
+                (_, event, _) -> {
+                    if (event.equals("upgrade")) {
+                        onUpgrade.accept(clusters.getFirst());
+                    }
+                },
+                script -> clusters.add(script.cluster()));
+        return clusters.getFirst();
     }
 
     @Test
@@ -97,28 +115,30 @@ class SimulationTest {
     }
 
     @Test
-    void someSeedsStayAtAnOlderVersion() {
-        assertThat(
-                        messagesOf(
-                                seedsWith(new VersionPlan(ClusterVersion.V0_1, false))
-                                        .findFirst()
-                                        .orElseThrow()))
-                .contains("LeaseGrant", "Replicate")
-                .doesNotContain("ReplicateDelta", "HealthReport");
+    void someSeedsStayAtThePreviousVersion() {
+        SimulatedCluster cluster =
+                runFirstSeedWith(new VersionPlan(ClusterVersion.PREVIOUS, false), _ -> {});
+
+        ClusterMetadata metadata = cluster.metadataChecker().latestMetadata();
+        assertThat(metadata.version()).isEqualTo(ClusterVersion.PREVIOUS);
+        assertThat(metadata.defaults().kind()).isEqualTo(Quorum.Kind.SLOPPY);
     }
 
     @Test
     void someSeedsUpgradeWhileTheClientsAreRunning() {
-        List<String> stages = List.of("Replicate", "upgrade", "ReplicateDelta");
+        List<Integer> responsesBeforeUpgrade = new ArrayList<>();
 
-        // About one in four of these runs has a write that suits a delta.
-        assertThat(
-                        seedsWith(new VersionPlan(ClusterVersion.V0_1, true))
-                                .mapToObj(SimulationTest::messagesOf)
-                                .map(kinds -> kinds.stream().filter(stages::contains).toList())
-                                .filter(kinds -> kinds.contains("ReplicateDelta"))
-                                .findFirst())
-                .contains(stages);
+        SimulatedCluster cluster =
+                runFirstSeedWith(
+                        new VersionPlan(ClusterVersion.PREVIOUS, true),
+                        upgrading -> responsesBeforeUpgrade.add(upgrading.responseCount()));
+
+        assertThat(responsesBeforeUpgrade)
+                .singleElement()
+                .matches(count -> count > 0 && count < cluster.scenario().requests() - 1);
+        ClusterMetadata metadata = cluster.metadataChecker().latestMetadata();
+        assertThat(metadata.version()).isEqualTo(ClusterVersion.LATEST);
+        assertThat(metadata.defaults().kind()).isEqualTo(Quorum.Kind.STRICT);
     }
 
     @Test

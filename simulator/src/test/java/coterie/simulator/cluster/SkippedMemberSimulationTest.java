@@ -5,7 +5,6 @@ import static coterie.replication.api.ReplicaCount.Symbolic.ONE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.Seeds;
 import coterie.ring.Key;
@@ -194,8 +193,7 @@ class SkippedMemberSimulationTest {
             SplittableRandom random = new SplittableRandom(seed);
             Scenario scenario =
                     Scenario.withRingChanges(seed, CHANGES, PlantedFault.NONE)
-                            .withSize(random.nextInt(8, 12), KEYS)
-                            .atLeast(ClusterVersion.V0_9);
+                            .withSize(random.nextInt(8, 12), KEYS);
 
             Simulation.Result result =
                     Simulation.run(

@@ -182,7 +182,7 @@ final class TranscriptFormatter {
                             + collect.tombstones().stream()
                                     .map(purge -> purge.expected().key().toString())
                                     .collect(Collectors.joining(" "));
-            case RepairRequest.IsWhole _ -> "IsWhole" + partition;
+
             case RepairRequest.VerifiedWithAll query ->
                     "VerifiedWithAll" + partition + " within " + query.withinMillis() + " ms";
             case RepairRequest.FetchRecords fetch ->

@@ -1,9 +1,7 @@
 package coterie.cli.endtoend.features;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.client.BlockingBucket;
 import coterie.client.BlockingStrongBucket;
@@ -14,8 +12,6 @@ import coterie.client.RangePage;
 import coterie.client.Versioned;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
-import coterie.ring.await.Await;
-import coterie.server.FirstReleaseCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -134,48 +130,5 @@ class CollectionsEndToEndTest {
                                         "--values")
                                 .assertSuccess())
                 .hasLineCount(5);
-    }
-
-    @Test
-    void collectionsAreRejectedUntilUpgradeIsFinal() throws Exception {
-        String keys = "{'keys':[{'bucket':'b@','key':'c/k'%s}]}";
-        String[][] requests = {
-            {"GET", "kv/b@/c/k", ""},
-            {"GET", "kv/b@/c/k?replica=n1", ""},
-            {"PUT", "kv/b@/c/k", "v"},
-            {"PUT", "strong/b@/c/k", "v"},
-            {"GET", "kv/b@", ""},
-            {"GET", "strong/b@", ""},
-            {"GET", "kv/b?values=true&partition=0", ""},
-            {"GET", "strong/b?values=true&partition=0", ""},
-            {"POST", "snapshot", keys.formatted("")},
-            {"PUT", "transactions/t", keys.formatted(",'text':'v'")},
-            {"PUT", "buckets/b@", "{}"},
-            {"DELETE", "buckets/b@", ""},
-            {"PUT", "tokens/t", "{'roles':['admin','read:b@']}"}
-        };
-        try (EmbeddedCluster cluster =
-                new EmbeddedCluster(
-                        FirstReleaseCluster.create(dir, 1),
-                        1,
-                        new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
-            ApiClient api =
-                    new ApiClient(
-                            Coterie.builder(cluster.url(0))
-                                    .timeout(Await.LIMIT)
-                                    .attempts(1)
-                                    .build());
-            for (String[] request : requests) {
-                var response =
-                        api.request(
-                                request[0],
-                                "/v1/" + request[1],
-                                Map.of(),
-                                request[2].replace('\'', '"').getBytes(UTF_8));
-                assertThat(new String(response.body(), UTF_8))
-                        .as(request[1])
-                        .contains("not-ready", "once the upgrade is final");
-            }
-        }
     }
 }
