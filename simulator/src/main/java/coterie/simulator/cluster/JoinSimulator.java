@@ -34,7 +34,10 @@ final class JoinSimulator {
      * a former member.
      */
     void tryJoin(Machine machine) {
-        for (SimulatedProcess process : cluster.servingProcesses()) {
+        for (SimulatedProcess process : cluster.processes()) {
+            if (!process.acceptsJoins()) {
+                continue;
+            }
             if (process.isFormerMember(machine.id())) {
                 machine.retire();
                 return;

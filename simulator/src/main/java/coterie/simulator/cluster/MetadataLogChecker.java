@@ -1,8 +1,11 @@
 package coterie.simulator.cluster;
 
+import coterie.consensus.Bytes;
 import coterie.consensus.Entry;
+import coterie.consensus.Generation;
 import coterie.consensus.LogSlot;
 import coterie.consensus.ProposalId;
+import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.paxos.AcceptorState;
@@ -10,6 +13,7 @@ import coterie.consensus.paxos.Vote;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.replication.migration.StoredMetadata;
 import coterie.replication.transport.message.Message;
@@ -58,6 +62,7 @@ final class MetadataLogChecker {
     private final Map<NodeId, LogSlot> savedSlots = new TreeMap<>();
     private final Map<Vote, Map<NodeId, Long>> votersByVote = new LinkedHashMap<>();
     private final List<Consumer<Membership>> epochListeners = new ArrayList<>();
+    private final List<Consumer<Command>> commandListeners = new ArrayList<>();
     private final TreeMap<LogSlot, HistoryItem> latestItemBySlot = new TreeMap<>();
     private final Map<QuorumReceipt, Topology> topologyAtReply = new HashMap<>();
     private ClusterMetadata latestMetadata;
@@ -170,11 +175,9 @@ final class MetadataLogChecker {
         Entry entry = Objects.requireNonNull(chosenEntries.get(slot));
         if (entry instanceof Entry.Command command && takesEffect(slot, entry.id())) {
             try {
-                ClusterMetadata next =
-                        StoredMetadata.apply(
-                                        latestMetadata,
-                                        MetadataCodec.decodeCommand(command.bytes().toArray()))
-                                .state();
+                Command decoded = MetadataCodec.decodeCommand(command.bytes().toArray());
+                commandListeners.forEach(listener -> listener.accept(decoded));
+                ClusterMetadata next = StoredMetadata.apply(latestMetadata, decoded).state();
                 checkTransition(latestMetadata, next);
                 boolean isNewEpoch =
                         !next.membership().epoch().equals(latestMetadata.membership().epoch());
@@ -220,6 +223,28 @@ final class MetadataLogChecker {
     /** Registers a listener that is called as soon as a new epoch reaches any disk. */
     void addEpochListener(Consumer<Membership> listener) {
         epochListeners.add(listener);
+    }
+
+    /** Registers a listener that is called before each chosen command is applied. */
+    void addCommandListener(Consumer<Command> listener) {
+        commandListeners.add(listener);
+    }
+
+    /**
+     * Continues the log from other metadata, and returns its snapshot. The caller must have stopped
+     * every node, and must replace their logs with the snapshot.
+     */
+    Snapshot replaceLatestMetadata(ClusterMetadata metadata) {
+        LogSlot slot = metadataBySlot.lastKey();
+        latestMetadata = metadata;
+        metadataBySlot.put(slot, metadata);
+        votersByVote.clear();
+        return new Snapshot(
+                Generation.FIRST,
+                slot,
+                voters,
+                List.of(),
+                Bytes.copyOf(StoredMetadata.encode(metadata)));
     }
 
     private void checkTransition(ClusterMetadata before, ClusterMetadata after) {

@@ -74,6 +74,7 @@ final class SimulatedCluster {
     private Interceptor interceptor = Interceptor.NONE;
     private boolean hasStrongKeys;
     private boolean isUpgradeHeld = true;
+    private boolean isMigrationHeld = true;
     private boolean healing;
     private int responseCount;
     private int failureCount;
@@ -492,6 +493,17 @@ final class SimulatedCluster {
     /** Whether the leader must leave the cluster at its version. */
     boolean isUpgradeHeld() {
         return isUpgradeHeld;
+    }
+
+    boolean mayMigrate() {
+        return !isUpgradeHeld || !isMigrationHeld;
+    }
+
+    /**
+     * Lets the leader raise old metadata only to the previous version, as if a member were absent.
+     */
+    void allowMigration() {
+        isMigrationHeld = false;
     }
 
     /** Finalizes the upgrade. If this proposal fails, the leader repeats it. */

@@ -106,7 +106,7 @@ final class SimulatedMetadataLog implements MetadataLogListener {
 
     @Override
     public boolean mayMigrate() {
-        return mayUpgrade();
+        return cluster.mayMigrate();
     }
 
     @Override

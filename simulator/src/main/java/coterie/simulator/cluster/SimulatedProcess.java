@@ -394,6 +394,11 @@ final class SimulatedProcess {
         return removal.isServing() && !node.awaitsMigration();
     }
 
+    /** A member that has lost its disk can also rejoin before a migration. */
+    boolean acceptsJoins() {
+        return removal.isServing() && !machine.isDeclaredDead();
+    }
+
     /** The task is run once this process has died. */
     void onDeath(Runnable task) {
         deathListeners.add(task);
