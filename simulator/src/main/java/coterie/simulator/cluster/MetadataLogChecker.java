@@ -45,6 +45,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,7 @@ final class MetadataLogChecker {
     private final Violations violations;
     private final TreeMap<LogSlot, Entry> chosenEntries = new TreeMap<>();
     private final TreeMap<LogSlot, ClusterMetadata> metadataBySlot = new TreeMap<>();
+    private final TreeMap<LogSlot, Voters> votersBySlot = new TreeMap<>();
     private final TreeMap<Epoch, Topology> topologies = new TreeMap<>();
     private final Map<NodeId, LogSlot> publishedSlots = new TreeMap<>();
     private final Map<NodeId, LogSlot> savedSlots = new TreeMap<>();
@@ -66,13 +68,13 @@ final class MetadataLogChecker {
     private final TreeMap<LogSlot, HistoryItem> latestItemBySlot = new TreeMap<>();
     private final Map<QuorumReceipt, Topology> topologyAtReply = new HashMap<>();
     private ClusterMetadata latestMetadata;
-    private Voters voters;
 
     MetadataLogChecker(Violations violations, ClusterMetadata initial, Voters voters) {
         this.violations = violations;
-        this.voters = voters;
+
         this.latestMetadata = initial;
         metadataBySlot.put(LogSlot.ZERO, initial);
+        votersBySlot.put(LogSlot.ZERO, voters);
         topologies.put(initial.membership().epoch(), initial.membership().topology());
     }
 
@@ -124,7 +126,7 @@ final class MetadataLogChecker {
      * chosen.
      */
     private void inferChosenEntryFromVotes(NodeId node, LogSlot slot) {
-        Voters currentVoters = voters;
+        Voters currentVoters = voters();
         votersByVote.forEach((vote, incarnationByVoter) -> {
             long validVotes =
                     incarnationByVoter.entrySet().stream()
@@ -194,8 +196,8 @@ final class MetadataLogChecker {
         }
         if (entry instanceof Entry.ChangeVoters change
                 && takesEffect(slot, entry.id())
-                && change.before().equals(voters)) {
-            voters = change.after();
+                && change.before().equals(voters())) {
+            votersBySlot.put(slot, change.after());
         }
         metadataBySlot.put(slot, latestMetadata);
     }
@@ -231,20 +233,28 @@ final class MetadataLogChecker {
     }
 
     /**
-     * Continues the log from other metadata, and returns its snapshot. The caller must have stopped
-     * every node, and must replace their logs with the snapshot.
+     * Converts the metadata of every slot. The caller must have stopped every node, and must
+     * replace their logs with a {@link #snapshotAt snapshot}.
      */
-    Snapshot replaceLatestMetadata(ClusterMetadata metadata) {
-        LogSlot slot = metadataBySlot.lastKey();
-        latestMetadata = metadata;
-        metadataBySlot.put(slot, metadata);
+    void convertMetadata(UnaryOperator<ClusterMetadata> conversion) {
+        metadataBySlot.replaceAll((_, metadata) -> conversion.apply(metadata));
+        latestMetadata = metadataBySlot.lastEntry().getValue();
         votersByVote.clear();
+    }
+
+    LogSlot latestSlot() {
+        return metadataBySlot.lastKey();
+    }
+
+    /** The snapshot of a chosen slot, without its recent proposals. */
+    Snapshot snapshotAt(LogSlot slot) {
         return new Snapshot(
                 Generation.FIRST,
                 slot,
-                voters,
+                votersBySlot.floorEntry(slot).getValue(),
                 List.of(),
-                Bytes.copyOf(StoredMetadata.encode(metadata)));
+                Bytes.copyOf(
+                        StoredMetadata.encode(Objects.requireNonNull(metadataBySlot.get(slot)))));
     }
 
     private void checkTransition(ClusterMetadata before, ClusterMetadata after) {
@@ -354,7 +364,7 @@ final class MetadataLogChecker {
 
     /** The voters of the next slot. */
     Voters voters() {
-        return voters;
+        return votersBySlot.lastEntry().getValue();
     }
 
     ClusterMetadata latestMetadata() {

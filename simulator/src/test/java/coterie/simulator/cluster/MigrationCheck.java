@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
 import coterie.consensus.Entry;
+import coterie.consensus.LogSlot;
 import coterie.consensus.Snapshot;
 import coterie.consensus.member.DurableState;
 import coterie.consensus.member.VoterState;
@@ -149,7 +150,20 @@ final class MigrationCheck implements NodeObserver, Interceptor {
             reached = planned;
             scheduleOperator();
         } else {
+            if (cluster.scenario().churn().ringChangeCount() > 0 && random.nextBoolean()) {
+                cluster.metadataChecker().addEpochListener(this::delayNewsOfStep);
+            }
             script.after(random.nextLong(1_000, 3_000), () -> stopIfDue(MAX_WAIT_MILLIS));
+        }
+    }
+
+    /** Keeps a member from learning of the step at which the nodes will be stopped. */
+    private void delayNewsOfStep(Membership membership) {
+        if (reached == null) {
+            laggingMember =
+                    situationOf(membership.pendingChange()) == planned
+                            ? PlainDraw.pick(random, cluster.nodes())
+                            : null;
         }
     }
 
@@ -166,6 +180,7 @@ final class MigrationCheck implements NodeObserver, Interceptor {
             return;
         }
         reached = situation;
+        laggingMember = null;
         restartAt(OLD_VERSIONS.get(random.nextInt(OLD_VERSIONS.size())));
         if (victim != null) {
             script.killAndRemove(victim.id().value());
@@ -196,29 +211,55 @@ final class MigrationCheck implements NodeObserver, Interceptor {
     private void restartAt(ClusterVersion version) {
         cluster.scheduler().trace("full stop", version.label());
         cluster.machines().forEach(Machine::crash);
-        Snapshot snapshot = cluster.metadataChecker().replaceLatestMetadata(metadataAt(version));
+        MetadataLogChecker checker = cluster.metadataChecker();
+        Machine outdated =
+                cluster.machines().stream().filter(this::mayStayBehind).findFirst().orElse(null);
+
+        checker.convertMetadata(metadata -> convert(metadata, version));
         for (NodeId node : cluster.nodesIncludingRetired()) {
             Machine machine = cluster.machine(node);
-            StateDisk disk = machine.metadataLogDisk();
-            if (disk != null) {
-                DurableState before = cluster.logProtocol().decode(disk.read());
-                DurableState after =
-                        new DurableState(
-                                before.incarnation(),
-                                before.enrolled(),
-                                before.firstIncarnations(),
-                                VoterState.None.NONE,
-                                snapshot,
-                                new TreeMap<>());
-                machine.setMetadataLogDisk(new StateDisk(cluster.logProtocol().encode(after)));
+            if (machine.metadataLogDisk() != null) {
+                replaceLog(
+                        machine,
+                        checker.snapshotAt(
+                                machine == outdated ? lastSlotOf(machine) : checker.latestSlot()));
             }
         }
         cluster.machines().forEach(machine -> script.after(random.nextLong(2_000), machine::start));
     }
 
-    /** The latest metadata, without the parts that the version's format lacks. */
-    private ClusterMetadata metadataAt(ClusterVersion version) {
-        ClusterMetadata old = StoredMetadata.atBootstrap(metadata());
+    /**
+     * Whether the machine has missed an epoch, and may start without it. The new logs have no
+     * votes, so machines that are behind must not form a majority.
+     */
+    private boolean mayStayBehind(Machine machine) {
+        if (machine.metadataLogDisk() == null) {
+            return false;
+        }
+        Membership known = storedMetadata(machine).membership();
+        return known.epoch().value() < metadata().membership().epoch().value()
+                && known.missedChanges().equals(MissedChanges.NONE)
+                && !lastSlotOf(machine).equals(LogSlot.ZERO)
+                && cluster.metadataChecker().snapshotAt(lastSlotOf(machine)).voters().majority()
+                        > 1;
+    }
+
+    private void replaceLog(Machine machine, Snapshot snapshot) {
+        DurableState before = storedLog(machine);
+        DurableState after =
+                new DurableState(
+                        before.incarnation(),
+                        before.enrolled(),
+                        before.firstIncarnations(),
+                        VoterState.None.NONE,
+                        snapshot,
+                        new TreeMap<>());
+        machine.setMetadataLogDisk(new StateDisk(cluster.logProtocol().encode(after)));
+    }
+
+    /** Returns the metadata without the parts that the version's format lacks. */
+    private ClusterMetadata convert(ClusterMetadata metadata, ClusterVersion version) {
+        ClusterMetadata old = StoredMetadata.atBootstrap(metadata);
         if (version.isAtLeast(ClusterVersion.V0_2)) {
             // The stored metadata has version 0.2 only if it uses one of its features.
             ClusterId id =
@@ -249,8 +290,22 @@ final class MigrationCheck implements NodeObserver, Interceptor {
 
         script.after(holdMillis - 1, this::proposeTooEarly);
         script.after(holdMillis + LAG_MILLIS, () -> laggingMember = null);
-        script.after(upgradeMillis + 1, cluster::upgrade);
+        script.after(
+                upgradeMillis, isMemberAbsent ? this::upgradeAfterMigration : cluster::upgrade);
         script.after(upgradeMillis + LOAD_MILLIS, () -> {});
+    }
+
+    /** An earlier upgrade would hide that the migration waits for the absent member. */
+    private void upgradeAfterMigration() {
+        if (metadata().needsMigration()) {
+            cluster.scheduler()
+                    .after(
+                            POLL_MILLIS * Scenario.MILLIS,
+                            "the operator",
+                            this::upgradeAfterMigration);
+        } else {
+            cluster.upgrade();
+        }
     }
 
     /** A real node makes such proposals when it starts. The log must hold them back. */
@@ -307,10 +362,20 @@ final class MigrationCheck implements NodeObserver, Interceptor {
         return migrated.contains(machine.process());
     }
 
+    private DurableState storedLog(Machine machine) {
+        return cluster.logProtocol()
+                .decode(Objects.requireNonNull(machine.metadataLogDisk()).read());
+    }
+
+    private LogSlot lastSlotOf(Machine machine) {
+        DurableState log = storedLog(machine);
+        return log.entries().isEmpty()
+                ? log.snapshot().slot()
+                : Collections.max(List.of(log.snapshot().slot(), log.entries().lastKey()));
+    }
+
     private ClusterMetadata storedMetadata(Machine machine) {
-        DurableState log =
-                cluster.logProtocol()
-                        .decode(Objects.requireNonNull(machine.metadataLogDisk()).read());
+        DurableState log = storedLog(machine);
         try {
             ClusterMetadata state = StoredMetadata.decode(log.snapshot().state().toArray());
             for (Entry entry : log.entries().tailMap(log.snapshot().slot().next()).values()) {
