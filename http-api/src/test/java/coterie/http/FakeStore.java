@@ -284,11 +284,6 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     @Override
-    public Epoch highestKnownEpoch() {
-        return ring().epoch();
-    }
-
-    @Override
     public synchronized ClusterMetadata metadata() {
         return metadata;
     }
