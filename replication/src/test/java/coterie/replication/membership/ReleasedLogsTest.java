@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <ul>
  *   <li>{@code released}: the longest log of each cluster that {@code ReleasedVersionsTest} opens.
+ *   <li>{@code stopped}: the same for {@code StoppedClustersTest}.
  *   <li>{@code random}: seeded sequences that start at version 0.1, and mix all commands of 0.9.0
  *       with upgrades. They omit a command if its result would not survive a snapshot, which is the
  *       case for emptiness checks before version 0.5.
@@ -38,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * metadata. Each other line is a command, and the CRC-32 of the metadata after it.
  */
 @ParameterizedClass
-@ValueSource(strings = {"released", "random"})
+@ValueSource(strings = {"released", "stopped", "random"})
 class ReleasedLogsTest {
 
     private static final HexFormat HEX = HexFormat.of();
