@@ -3,6 +3,7 @@ package coterie.advice;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import coterie.http.ReadCheckCounts;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadCheckCount;
@@ -152,7 +153,7 @@ class AdviceTest {
     /** The only place that builds checked reads. They have N = 3 and W = 2. */
     private static Staleness checks(int r, long checked, long stale, long unknown) {
         ReadCheckCount count =
-                new ReadCheckCount(
+                ReadCheckCounts.of(
                         new ReadCheckCount.Setting("b", 3, 2, r, r == 1),
                         checked,
                         stale,

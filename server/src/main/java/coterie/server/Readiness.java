@@ -95,6 +95,12 @@ final class Readiness {
                 return peer.rejectionDetail();
             }
         }
+        List<NodeId> witnesses = node.membersAwaitedForRollbackCheck();
+        if (!witnesses.isEmpty()) {
+            return ("the cluster cannot migrate, because this data directory is a copy, which does not vote"
+                            + " until %s have confirmed it. Start them, or run 'coterie trust %s' if the copy is current")
+                    .formatted(witnesses, node.self());
+        }
         List<NodeId> absent = absentMembers();
         return ("the cluster's version is %s, and this release serves only from %s on."
                         + " Start all members with this release%s. With upgrade.hold, then run"

@@ -8,7 +8,7 @@ import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
-import coterie.server.FirstReleaseCluster;
+import coterie.server.StoppedCluster;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
@@ -46,7 +46,7 @@ class UpgradeCommandTest {
     void heldUpgradeBecomesFinalOnlyWithEveryMember(@TempDir Path directory) throws Exception {
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(
-                        FirstReleaseCluster.create(directory, 3),
+                        StoppedCluster.create(directory, 3),
                         3,
                         new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
             assertThat(cluster.run(0, "status").assertSuccess()).contains("is not final");
@@ -75,7 +75,7 @@ class UpgradeCommandTest {
     void upgradeNamesTheBucketsThatBecomeStrict(@TempDir Path directory) throws Exception {
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(
-                        FirstReleaseCluster.create(directory, 3),
+                        StoppedCluster.create(directory, 3),
                         3,
                         new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
             ApiClient api = cluster.api(0);
@@ -116,7 +116,7 @@ class UpgradeCommandTest {
     void aNewClusterIsStillNewAfterAnEarlyRestart(@TempDir Path directory) throws Exception {
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(
-                        FirstReleaseCluster.createWithThisRelease(directory, 3),
+                        StoppedCluster.createWithThisRelease(directory, 3),
                         3,
                         new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
             await("it is final", () -> cluster.run(0, "upgrade").out().contains("is final"));

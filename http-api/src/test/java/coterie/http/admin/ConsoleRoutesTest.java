@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
+import coterie.http.ReadCheckCounts;
 import coterie.replication.api.Health;
 import coterie.replication.api.ReadCheckCount;
 import coterie.ring.NodeId;
@@ -161,9 +162,9 @@ class ConsoleRoutesTest {
     void stalenessSumsTheMembersAndLeavesOutEarlierSettings() {
         api.repair.readChecks =
                 List.of(
-                        new ReadCheckCount(
+                        ReadCheckCounts.of(
                                 new ReadCheckCount.Setting("b", 3, 2, 1, false), 500, 4, 1, 14),
-                        new ReadCheckCount(
+                        ReadCheckCounts.of(
                                 new ReadCheckCount.Setting("c", 3, 1, 1, false), 9, 9, 0, 1));
 
         JsonNode staleness = api.request("GET", "/v1/cluster/staleness").json();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
+import coterie.http.ReadCheckCounts;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Losses;
 import coterie.replication.api.Quorum;
@@ -56,7 +57,7 @@ class ReportAccessTest {
     }
 
     private static ReadCheckCount readChecks(String bucket, int w) {
-        return new ReadCheckCount(new ReadCheckCount.Setting(bucket, 3, w, 1, false), 9, 0, 0, 1);
+        return ReadCheckCounts.of(new ReadCheckCount.Setting(bucket, 3, w, 1, false), 9, 0, 0, 1);
     }
 
     private String createToken(String name, String role, String... authorization) {

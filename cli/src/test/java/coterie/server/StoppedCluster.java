@@ -1,38 +1,56 @@
 package coterie.server;
 
+import static java.util.Objects.requireNonNull;
+
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.consensus.Snapshot;
+import coterie.replication.membership.BootstrapSnapshot;
+import coterie.replication.membership.StoredLogSummary;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.paxos.PaxosLog;
+import coterie.ring.NodeId;
 import coterie.storage.lmdb.LockedDirectory;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Assertions;
 
 /** Gives tests an upgrade to hold, which a new cluster does not have. */
-public final class FirstReleaseCluster {
+public final class StoppedCluster {
 
-    private FirstReleaseCluster() {}
+    private StoppedCluster() {}
 
-    /** Creates the data directories n1, n2, … of an empty cluster at version 0.1. */
+    /** Creates the data directories n1, n2, … of an empty cluster at the previous version. */
     public static Path create(Path directory, int nodes) throws StartException, IOException {
         createWithThisRelease(directory, nodes);
         for (int node = 1; node <= nodes; node++) {
-            Path label = directory.resolve("n" + node, "coterie.folder");
-            String text = Files.readString(label).replaceAll("(?m)^(takeover|checksum) .*\n", "");
-            CRC32C checksum = new CRC32C();
-            checksum.update(text.getBytes(StandardCharsets.UTF_8));
-            Files.writeString(
-                    label,
-                    text + String.format(Locale.ROOT, "checksum %08x\n", checksum.getValue()));
+            try (LockedDirectory locked = LockedDirectory.acquire(directory.resolve("n" + node))) {
+                MetadataLogFile.Content log =
+                        requireNonNull(MetadataLogFile.read(locked.metadataLogFile()));
+                ClusterMetadata state =
+                        requireNonNull(
+                                StoredLogSummary.of(
+                                                new NodeId("n" + node),
+                                                log.state(),
+                                                new SecureRandom())
+                                        .state());
+                Snapshot upgraded =
+                        BootstrapSnapshot.snapshot(
+                                state.upgradedTo(ClusterVersion.PREVIOUS), nodes);
+                MetadataLogFile.initialize(
+                        locked.metadataLogFile(),
+                        new MetadataLogFile.Content(
+                                log.initialMembers(),
+                                PaxosLog.initialState(upgraded, new SecureRandom())));
+            }
         }
         return directory;
     }
