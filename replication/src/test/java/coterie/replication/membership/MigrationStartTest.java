@@ -130,9 +130,9 @@ class MigrationStartTest {
         assertThat(state(cluster, N1).version()).isEqualTo(ClusterVersion.LATEST);
     }
 
-    /** It knows the leader, and would otherwise ask for new entries only with its reports. */
+    /** It gets no heartbeats and sends no reports, and must not wait for the log's own poll. */
     @Test
-    void nonVoterThatMissedTheRaiseLearnsOfIt() {
+    void nonVoterThatMissedTheRaiseLearnsOfItAtItsNextTick() {
         RingTestCluster cluster = heldCluster();
         assertThat(cluster.node(N1).metadataLog.view().voters()).doesNotContain(N5);
         cluster.isolatedNodes.add(N5);
@@ -142,7 +142,7 @@ class MigrationStartTest {
         assertThat(state(cluster, N5).needsMigration()).isTrue();
 
         cluster.isolatedNodes.clear();
-        cluster.advanceNanos(5 * SECOND);
+        cluster.advanceNanos(SECOND);
 
         assertAllAt(cluster, ClusterVersion.PREVIOUS);
     }
