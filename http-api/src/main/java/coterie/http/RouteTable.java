@@ -396,7 +396,16 @@ final class RouteTable {
                         dependencies.cluster(),
                         members,
                         vertx.createSharedWorkerExecutor("reports", 1));
-        routes.at("/v1/cluster/safety", on(GET, STATUS, withoutQueryParameters(reports::safety)));
+        Consumer<HttpExchange> safety =
+                exchange -> {
+                    // Members that wait for a migration send no reports, so the verdict would call
+                    // them down.
+                    if (dependencies.cluster().metadata().needsMigration()) {
+                        dependencies.gate().requireOpen(exchange);
+                    }
+                    reports.safety(exchange);
+                };
+        routes.at("/v1/cluster/safety", on(GET, STATUS, withoutQueryParameters(safety)));
         routes.at("/v1/cluster/load", on(GET, STATUS, withoutQueryParameters(reports::load)));
         routes.at("/v1/cluster/usage", on(GET, STATUS, withoutQueryParameters(reports::usage)));
         routes.at("/v1/cluster/storage", on(GET, STATUS, withoutQueryParameters(reports::storage)));

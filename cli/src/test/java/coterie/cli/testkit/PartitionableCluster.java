@@ -1,10 +1,12 @@
 package coterie.cli.testkit;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ResponseJson;
+import coterie.cli.api.UnreachableException;
 import coterie.ring.await.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -210,6 +212,20 @@ public final class PartitionableCluster implements AutoCloseable {
     private void awaitServing(int node) {
         NodeUnderTest process = running[node];
         assertThat(process == null ? "" : process.nextLine()).startsWith("ready ");
+    }
+
+    /** Waits until a node that was launched responds, and gives this reason for not being ready. */
+    public void awaitNotReady(int node, String reason) {
+        await(
+                id(node) + " says: " + reason,
+                () -> {
+                    try {
+                        return new String(client(node).get("/health/ready").body(), UTF_8)
+                                .contains(reason);
+                    } catch (UnreachableException _) {
+                        return false;
+                    }
+                });
     }
 
     /** Sends SIGKILL. */

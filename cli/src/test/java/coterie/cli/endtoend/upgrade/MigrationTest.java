@@ -47,6 +47,12 @@ class MigrationTest {
         List<String> labels = List.of(label(0), label(1));
         cluster.launch(0);
         cluster.launch(1);
+        // Unpacked directories are copies, which n3 would have to confirm.
+        for (int node : List.of(0, 1)) {
+            String id = PartitionableCluster.id(node);
+            cluster.awaitNotReady(node, "run 'coterie trust " + id + "'");
+            run(node, "trust", id).assertSuccess();
+        }
 
         awaitLeaderWhileWaiting(0);
         awaitLeaderWhileWaiting(1);
@@ -56,7 +62,8 @@ class MigrationTest {
         CliResult status = run(0, "status");
         assertThat(status.out() + status.err())
                 .contains("serves only from 0.9")
-                .doesNotContain("health: safe");
+                .contains("health: unknown")
+                .doesNotContain("Restart them");
         assertThat(
                         cluster.client(0)
                                 .request("POST", "/v1/cluster/upgrade", Map.of(), new byte[0])
@@ -98,12 +105,9 @@ class MigrationTest {
 
     /** A leader would have raised the version at once, if the hold did not keep it from that. */
     private void awaitLeaderWhileWaiting(int node) {
+        cluster.awaitNotReady(node, "serves only from 0.9");
         await("the node has a leader", () -> admin(node).status().leader() != null);
-        await(
-                "the node says why it waits",
-                () ->
-                        new String(cluster.client(node).get("/health/ready").body(), UTF_8)
-                                .contains("serves only from 0.9"));
+        cluster.awaitNotReady(node, "serves only from 0.9");
     }
 
     private void assertAllData() throws IOException {

@@ -113,7 +113,7 @@ class MixedClusterTest {
         try (PartitionableCluster cluster = startWithKeys(oldClassPath)) {
             for (int node : List.of(0, 1)) {
                 relaunch(cluster, node, null);
-                awaitNotReady(cluster, node, "runs a release before 0.9");
+                cluster.awaitNotReady(node, "runs a release before 0.9");
             }
             // These two are a majority of the voters.
             await(
@@ -124,7 +124,7 @@ class MixedClusterTest {
                                             cluster.getJson(0, "/v1/cluster")
                                                     .path("leader")
                                                     .asText()));
-            awaitNotReady(cluster, 0, "n3 runs a release before 0.9");
+            cluster.awaitNotReady(0, "n3 runs a release before 0.9");
 
             for (int node : List.of(0, 1)) {
                 relaunch(cluster, node, oldClassPath);
@@ -155,7 +155,7 @@ class MixedClusterTest {
             }
             cluster.startAll();
             relaunch(cluster, 0, null);
-            awaitNotReady(cluster, 0, "the cluster's version is 0.8");
+            cluster.awaitNotReady(0, "the cluster's version is 0.8");
             assertAllKeysReadableAt(cluster, 1, 2);
 
             await(
@@ -186,14 +186,6 @@ class MixedClusterTest {
         cluster.kill(node);
         cluster.setClassPath(node, classPath);
         cluster.launch(node);
-    }
-
-    private static void awaitNotReady(PartitionableCluster cluster, int node, String reason) {
-        await(
-                reason,
-                () ->
-                        new String(cluster.client(node).get("/health/ready").body(), UTF_8)
-                                .contains(reason));
     }
 
     private static void raiseNOfABucketWithAKey(ApiClient api) {
