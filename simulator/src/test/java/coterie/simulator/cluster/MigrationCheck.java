@@ -27,7 +27,7 @@ import coterie.ring.PendingRingChange.Step;
 import coterie.storage.Change;
 import coterie.storage.binary.MalformedException;
 import java.util.Collections;
-import java.util.IdentityHashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -88,8 +88,7 @@ final class MigrationCheck implements NodeObserver, Interceptor {
     private final Situation planned;
     private final SplittableRandom random;
     private final Set<String> failures = new LinkedHashSet<>();
-    private final Set<SimulatedProcess> migrated =
-            Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<SimulatedProcess> migrated = new HashSet<>();
     private RingChangeScript script;
     private SimulatedCluster cluster;
     private @Nullable Situation reached;
