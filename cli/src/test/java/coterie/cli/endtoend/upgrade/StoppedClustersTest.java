@@ -217,7 +217,10 @@ class StoppedClustersTest {
         RecordedResponses responses = new RecordedResponses(dir, urls);
         awaitMembers(urls, members);
         responses.awaitFinalUpgrade();
-        responses.awaitSafe();
+        // With fewer members than replicas, a cluster is never safe.
+        if (members >= 3) {
+            responses.awaitSafe();
+        }
         responses.assertSectionsMatch("written");
         responses.assertSectionMatchesIfRecorded("released");
         for (String path : List.of("/v1/kv/recorded/new", "/v1/strong/recorded/new")) {
