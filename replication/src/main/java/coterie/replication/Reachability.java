@@ -22,7 +22,7 @@ import java.util.random.RandomGenerator;
 final class Reachability implements GossipPort, GossipListener {
 
     private final Node node;
-    private final Shard firstShard;
+
     private final ShardContext shard;
     private final Gossiper gossiper;
     private final Set<NodeId> unreachableMembers = new TreeSet<>();
@@ -33,7 +33,7 @@ final class Reachability implements GossipPort, GossipListener {
      */
     Reachability(Node node, Shard firstShard) {
         this.node = node;
-        this.firstShard = firstShard;
+
         this.shard = firstShard.context();
         this.gossiper =
                 new Gossiper(
@@ -120,12 +120,6 @@ final class Reachability implements GossipPort, GossipListener {
     @Override
     public Epoch epoch() {
         return shard.epoch();
-    }
-
-    /** Keys are spread evenly over the shards, so the first shard's load represents the node's. */
-    @Override
-    public int load() {
-        return firstShard.context().requestLimiter().load();
     }
 
     /**

@@ -93,9 +93,4 @@ public final class RequestLimiter {
             drainWaiters.clear();
         }
     }
-
-    /** The requests in flight relative to the limit, scaled to 0 to 255. */
-    public int load() {
-        return (int) (255L * requestsInFlight / settings.maxRequestsInFlight());
-    }
 }

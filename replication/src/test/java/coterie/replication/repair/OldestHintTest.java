@@ -35,7 +35,7 @@ class OldestHintTest {
                 .peerListener()
                 .onMessage(
                         ShardFixture.N2,
-                        new Gossip.Ping(pongsBefore, ShardFixture.EPOCH, 0, List.of()));
+                        new Gossip.Ping(pongsBefore, ShardFixture.EPOCH, List.of()));
         fixture.advanceMillis(1);
         List<Gossip.Pong> pongs = fixture.sentBy(ShardFixture.N1, Gossip.Pong.class);
         assertThat(pongs).hasSize(pongsBefore + 1);

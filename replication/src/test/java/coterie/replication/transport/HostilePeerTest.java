@@ -40,11 +40,11 @@ class HostilePeerTest {
     @AfterEach
     void assertValidPeerIsStillServed() throws Exception {
         try (RawPeer validPeer = connectAsMember()) {
-            validPeer.writeFrame(RawPeer.bytesOf(new Gossip.Ping(99, Epoch.FIRST, 0, List.of())));
+            validPeer.writeFrame(RawPeer.bytesOf(new Gossip.Ping(99, Epoch.FIRST, List.of())));
             assertThat(listener.nextMessage())
                     .isEqualTo(
                             new RecordingPeerListener.Received(
-                                    N2, new Gossip.Ping(99, Epoch.FIRST, 0, List.of())));
+                                    N2, new Gossip.Ping(99, Epoch.FIRST, List.of())));
         }
         assertThat(fixture.fatalErrors).isEmpty();
         fixture.close();
@@ -89,7 +89,7 @@ class HostilePeerTest {
     @Test
     void rejectsMessageBeforeTheHandshake() throws Exception {
         try (RawPeer peer = new RawPeer(fixture.address(N1))) {
-            peer.writeFrame(RawPeer.bytesOf(new Gossip.Ping(1, Epoch.FIRST, 0, List.of())));
+            peer.writeFrame(RawPeer.bytesOf(new Gossip.Ping(1, Epoch.FIRST, List.of())));
             assertThat(peer.isClosedByPeer()).isTrue();
         }
         assertThat(listener.messages).isEmpty();
@@ -138,7 +138,7 @@ class HostilePeerTest {
     @Test
     void readsAFrameThatComesByteByByte() throws Exception {
         try (RawPeer peer = connectAsMember()) {
-            byte[] message = RawPeer.bytesOf(new Gossip.Ping(4, Epoch.FIRST, 0, List.of()));
+            byte[] message = RawPeer.bytesOf(new Gossip.Ping(4, Epoch.FIRST, List.of()));
             byte[] length = new byte[FrameReader.HEADER_BYTES];
             FrameReader.putLength(length, 0, message.length);
             for (byte b : length) {
@@ -148,7 +148,7 @@ class HostilePeerTest {
                 peer.write(new byte[] {b});
             }
             assertThat(listener.nextMessage().message())
-                    .isEqualTo(new Gossip.Ping(4, Epoch.FIRST, 0, List.of()));
+                    .isEqualTo(new Gossip.Ping(4, Epoch.FIRST, List.of()));
         }
     }
 
@@ -179,9 +179,9 @@ class HostilePeerTest {
         try (RawPeer peer = connectAsMember()) {
             peer.writeFrame(
                     HexFormat.of().parseHex("ff" + "0000000000000105" + "0000000000000001"));
-            peer.writeFrame(RawPeer.bytesOf(new Gossip.Ping(2, Epoch.FIRST, 0, List.of())));
+            peer.writeFrame(RawPeer.bytesOf(new Gossip.Ping(2, Epoch.FIRST, List.of())));
             assertThat(listener.nextMessage().message())
-                    .isEqualTo(new Gossip.Ping(2, Epoch.FIRST, 0, List.of()));
+                    .isEqualTo(new Gossip.Ping(2, Epoch.FIRST, List.of()));
         }
         assertThat(node.statistics().unknownMessages()).isEqualTo(1);
     }

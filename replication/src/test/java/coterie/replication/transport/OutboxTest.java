@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 class OutboxTest {
 
-    private static final Message PING = new Gossip.Ping(1, Epoch.FIRST, 0, List.of());
+    private static final Message PING = new Gossip.Ping(1, Epoch.FIRST, List.of());
     private static final int PING_BYTES = 19;
     private static final int FRAMES = 1_000;
 

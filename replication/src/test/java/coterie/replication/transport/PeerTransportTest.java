@@ -39,7 +39,7 @@ class PeerTransportTest {
     }
 
     private static Gossip ping(long id) {
-        return new Gossip.Ping(id, Epoch.FIRST, 0, List.of());
+        return new Gossip.Ping(id, Epoch.FIRST, List.of());
     }
 
     private static void send(PeerTransport from, NodeId to, Message... messages) {

@@ -73,7 +73,7 @@ class PeersTest {
                 n2.address(),
                 new Handshake.RejectedByPeer(RejectionReason.FORMER_MEMBER, "removed"));
         n2.retryConnections();
-        n2.onMessage(new Gossip.Ping(1, Epoch.FIRST, 0, List.of()));
+        n2.onMessage(new Gossip.Ping(1, Epoch.FIRST, List.of()));
         peers.notifyConnected(N1);
 
         assertThat(listener.nextConnectionEvent()).isEqualTo("connected n1");

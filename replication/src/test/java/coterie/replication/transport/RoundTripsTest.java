@@ -52,7 +52,7 @@ class RoundTripsTest {
         private void sendRequest(NodeId peer) {
             if (sentCount < ROUND_TRIP_COUNT) {
                 shard.environment()
-                        .send(peer, new Gossip.Ping(sentCount++, Epoch.FIRST, 0, List.of()));
+                        .send(peer, new Gossip.Ping(sentCount++, Epoch.FIRST, List.of()));
             }
         }
 

@@ -40,7 +40,7 @@ class TransportMembershipTest {
     }
 
     private static Gossip ping(long id) {
-        return new Gossip.Ping(id, Epoch.FIRST, 0, List.of());
+        return new Gossip.Ping(id, Epoch.FIRST, List.of());
     }
 
     private static void send(PeerTransport from, int shard, NodeId to, Message message) {

@@ -26,9 +26,6 @@ public interface GossipPort {
     /** The epoch of this node's current ring. */
     Epoch epoch();
 
-    /** How busy this node is, 0 to 255. */
-    int load();
-
     /** The age of the oldest hint that this node holds, or -1 if it holds none. */
     long oldestHintAgeMillis();
 

@@ -96,7 +96,6 @@ public final class Gossiper {
         switch (message) {
             case Gossip.Ping ping -> {
                 applyRumours(ping.rumours());
-                recordLoad(from, ping.load());
                 replyToPing(from, ping);
                 pingIfInDoubt(from);
             }
@@ -112,7 +111,6 @@ public final class Gossiper {
                 applyRumours(pong.rumours());
                 Long pingSentAtNanos = prober.onPong(from, pong);
                 if (pingSentAtNanos != null) {
-                    recordLoad(from, pong.load());
                     listener.onOldestHintReported(from, pingSentAtNanos, pong.oldestHintMillis());
                 }
             }
@@ -148,13 +146,6 @@ public final class Gossiper {
         }
     }
 
-    private void recordLoad(NodeId from, int load) {
-        MemberLiveness liveness = livenessTable.get(from);
-        if (liveness != null) {
-            liveness.setLoad(load);
-        }
-    }
-
     /** Includes a refutation if the ping reports this node as suspect or dead. */
     private void replyToPing(NodeId from, Gossip.Ping ping) {
         boolean mustRefute =
@@ -168,8 +159,7 @@ public final class Gossiper {
                         : livenessTable.takeRumoursFor(from);
         port.send(
                 from,
-                new Gossip.Pong(
-                        ping.id(), port.epoch(), port.load(), port.oldestHintAgeMillis(), rumours));
+                new Gossip.Pong(ping.id(), port.epoch(), port.oldestHintAgeMillis(), rumours));
     }
 
     /** Sends the digest of this node's state to a random peer, and schedules the next push-pull. */
@@ -232,11 +222,5 @@ public final class Gossiper {
     public boolean isReachable(NodeId member) {
         MemberLiveness liveness = livenessTable.get(member);
         return liveness == null || liveness.isReachable();
-    }
-
-    /** Returns the load that the member last reported, 0 to 255, or 0 if it has reported none. */
-    public int loadOf(NodeId member) {
-        MemberLiveness liveness = livenessTable.get(member);
-        return liveness == null ? 0 : liveness.load();
     }
 }

@@ -10,7 +10,6 @@ final class MemberLiveness {
     private final long nameHash;
     private Rumour rumour;
     private @Nullable Suspicion suspicion;
-    private int load;
     private long disconnectedAtNanos;
     private boolean disconnected;
 
@@ -68,14 +67,6 @@ final class MemberLiveness {
 
     boolean isDisconnected() {
         return disconnected;
-    }
-
-    int load() {
-        return load;
-    }
-
-    void setLoad(int reportedLoad) {
-        load = reportedLoad;
     }
 
     /**

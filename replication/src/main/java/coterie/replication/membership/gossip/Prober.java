@@ -193,10 +193,7 @@ final class Prober {
             pings.add(id, new PendingPings.SentPing(target, port.nanos(), relayRequest));
         }
         NodeId member = target.member();
-        port.send(
-                member,
-                new Gossip.Ping(
-                        id, port.epoch(), port.load(), livenessTable.takeRumoursFor(member)));
+        port.send(member, new Gossip.Ping(id, port.epoch(), livenessTable.takeRumoursFor(member)));
         return id;
     }
 

@@ -16,11 +16,10 @@ public sealed interface Gossip extends NodeMessage {
     /**
      * Checks whether the receiver is up. The reply is {@link Pong}.
      *
-     * @param load how busy the sender is, 0 to 255
      * @param rumours the piggybacked rumours; a rumour that the receiver is suspect or down comes
      *     first
      */
-    record Ping(long id, Epoch epoch, int load, List<Rumour> rumours) implements Gossip {
+    record Ping(long id, Epoch epoch, List<Rumour> rumours) implements Gossip {
 
         public Ping {
             rumours = List.copyOf(rumours);
@@ -28,25 +27,25 @@ public sealed interface Gossip extends NodeMessage {
 
         @Override
         public void encode(Output out) {
-            out.u8(load);
+            out.u8(0); // reserved
             Rumour.encode(out, rumours);
         }
 
         static Ping decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Ping(id, epoch, in.u8(), Rumour.decode(in));
+            int _ = in.u8();
+            return new Ping(id, epoch, Rumour.decode(in));
         }
     }
 
     /**
      * Acknowledges a {@link Ping}.
      *
-     * @param load how busy the sender is, 0 to 255
      * @param oldestHintMillis the age of the oldest hint that the sender holds for any node, or
      *     {@link #NO_HINT}
      * @param rumours the piggybacked rumours; the sender's own refutation, or the rumour about the
      *     receiver, comes first
      */
-    record Pong(long id, Epoch epoch, int load, long oldestHintMillis, List<Rumour> rumours)
+    record Pong(long id, Epoch epoch, long oldestHintMillis, List<Rumour> rumours)
             implements Gossip {
 
         /** The value of {@code oldestHintMillis} if the sender holds no hints. */
@@ -65,13 +64,14 @@ public sealed interface Gossip extends NodeMessage {
 
         @Override
         public void encode(Output out) {
-            out.u8(load);
+            out.u8(0); // reserved
             out.u64(oldestHintMillis);
             Rumour.encode(out, rumours);
         }
 
         static Pong decode(long id, Epoch epoch, Input in) throws MalformedException {
-            return new Pong(id, epoch, in.u8(), in.u64(), Rumour.decode(in));
+            int _ = in.u8();
+            return new Pong(id, epoch, in.u64(), Rumour.decode(in));
         }
     }
 

@@ -63,7 +63,7 @@ final class GossipFixture implements GossipPort, GossipListener {
     }
 
     static Gossip.Ping ping(Rumour... rumours) {
-        return new Gossip.Ping(0x700, Epoch.FIRST, 0, List.of(rumours));
+        return new Gossip.Ping(0x700, Epoch.FIRST, List.of(rumours));
     }
 
     /**
@@ -82,7 +82,7 @@ final class GossipFixture implements GossipPort, GossipListener {
     }
 
     Gossip.Pong pongTo(Gossip.Ping ping, Rumour... rumours) {
-        return new Gossip.Pong(ping.id(), Epoch.FIRST, 9, 1_234, List.of(rumours));
+        return new Gossip.Pong(ping.id(), Epoch.FIRST, 1_234, List.of(rumours));
     }
 
     @Override
@@ -108,11 +108,6 @@ final class GossipFixture implements GossipPort, GossipListener {
     @Override
     public Epoch epoch() {
         return Epoch.FIRST;
-    }
-
-    @Override
-    public int load() {
-        return 5;
     }
 
     @Override

@@ -69,7 +69,6 @@ final class GossipSimulation {
         final Map<NodeId, Long> hintPingSentAt = new TreeMap<>();
         long oldestHintAgeMillis = Gossip.Pong.NO_HINT;
         Epoch epoch = Epoch.FIRST;
-        int load;
         int falsePositives;
         int refutations;
         boolean up = true;
@@ -148,11 +147,6 @@ final class GossipSimulation {
         @Override
         public Epoch epoch() {
             return epoch;
-        }
-
-        @Override
-        public int load() {
-            return load;
         }
 
         @Override

@@ -170,7 +170,7 @@ class GossipSimulationTest {
         GossipNode accuser = simulation.nodes.get(1);
         Rumour suspicion = new Rumour(accused.name, Rumour.State.SUSPECT, 0, accuser.name);
         accused.gossiper()
-                .onMessage(accuser.name, new Gossip.Ping(0, Epoch.FIRST, 0, List.of(suspicion)));
+                .onMessage(accuser.name, new Gossip.Ping(0, Epoch.FIRST, List.of(suspicion)));
 
         int intervals = 0;
         while (!simulation.nodes.stream()

@@ -117,16 +117,14 @@ class GossiperTest {
         gossiper.onMessage(N2, pong);
 
         assertThat(fixture.notifications).containsExactly("n2 hint 1234 asked 70 ns ago");
-        assertThat(gossiper.loadOf(N2)).isEqualTo(9);
-        assertThat(gossiper.loadOf(N3)).isZero();
     }
 
     @Test
     void listenerIsNotifiedOnlyOfHigherEpochs() {
         Gossiper gossiper = fixture.gossiper(3);
 
-        gossiper.onMessage(N2, new Gossip.Ping(0, new Epoch(4), 0, List.of()));
-        gossiper.onMessage(N3, new Gossip.Ping(0, new Epoch(3), 0, List.of()));
+        gossiper.onMessage(N2, new Gossip.Ping(0, new Epoch(4), List.of()));
+        gossiper.onMessage(N3, new Gossip.Ping(0, new Epoch(3), List.of()));
 
         assertThat(fixture.notifications).containsExactly("n2 epoch 4");
     }
@@ -283,7 +281,7 @@ class GossiperTest {
     @Test
     void pingFromADisconnectedMemberIsReturnedUntilItHasReplied() {
         Gossiper gossiper = fixture.gossiper(3);
-        Gossip.Ping ping = new Gossip.Ping(7, Epoch.FIRST, 0, List.of(Rumour.alive(N2, 1)));
+        Gossip.Ping ping = new Gossip.Ping(7, Epoch.FIRST, List.of(Rumour.alive(N2, 1)));
         gossiper.onDisconnected(N2);
         fixture.advanceTime(1);
 

@@ -254,7 +254,7 @@ class MessageCodecTest {
                                         + "026e32");
         Rumour suspicion = new Rumour(new NodeId("n1"), Rumour.State.SUSPECT, 7, new NodeId("n2"));
         assertThat(decodeKnown(bytes))
-                .isEqualTo(new Gossip.Ping(0x100, new Epoch(2), 0, List.of(suspicion)));
+                .isEqualTo(new Gossip.Ping(0x100, new Epoch(2), List.of(suspicion)));
     }
 
     @ParameterizedTest

@@ -311,11 +311,9 @@ final class MessageExamples {
 
     private static Gossip gossip(long id, Epoch epoch, SplittableGenerator random) {
         List<Rumour> rumours = Gen.lists(MessageExamples::rumour, 0, 9).generate(random);
-        int load = random.nextInt(256);
         return switch (random.nextInt(6)) {
-            case 0 -> new Gossip.Ping(id, epoch, load, rumours);
-            case 1 ->
-                    new Gossip.Pong(id, epoch, load, random.nextLong(-1, Long.MAX_VALUE), rumours);
+            case 0 -> new Gossip.Ping(id, epoch, rumours);
+            case 1 -> new Gossip.Pong(id, epoch, random.nextLong(-1, Long.MAX_VALUE), rumours);
             case 2 -> new Gossip.PingRequest(id, epoch, NODES.generate(random), rumours);
             case 3 -> new Gossip.PingResult(id, epoch, random.nextBoolean(), rumours);
             case 4 -> new Gossip.PushPull(id, epoch, random.nextLong(), rumours);

@@ -317,7 +317,7 @@ class MessageLayoutTest {
                         + ("00" + "026e31" + "c801")
                         + ("01" + "026e31" + "01" + "026e32")
                         + ("02" + "026e31" + "00" + "026e32");
-        assertLayout(new Gossip.Ping(ID, EPOCH, 255, rumours), "05" + HEADER + "ff" + rumourBytes);
+        assertLayout(new Gossip.Ping(ID, EPOCH, rumours), "05" + HEADER + "00" + rumourBytes);
         assertLayout(
                 new Gossip.PingRequest(ID, EPOCH, N2, rumours),
                 "07" + HEADER + "026e32" + rumourBytes);
@@ -325,10 +325,10 @@ class MessageLayoutTest {
                 new Gossip.PushPull(ID, EPOCH, 0xD1, rumours),
                 "08" + HEADER + "00000000000000d1" + rumourBytes);
         assertLayout(
-                new Gossip.Pong(ID, EPOCH, 1, 9, rumours),
-                "85" + HEADER + "01" + "0000000000000009" + rumourBytes);
+                new Gossip.Pong(ID, EPOCH, 9, rumours),
+                "85" + HEADER + "00" + "0000000000000009" + rumourBytes);
         assertLayout(
-                new Gossip.Pong(ID, EPOCH, 0, Gossip.Pong.NO_HINT, List.of()),
+                new Gossip.Pong(ID, EPOCH, Gossip.Pong.NO_HINT, List.of()),
                 "85" + HEADER + "00" + "ffffffffffffffff" + "00");
         assertLayout(
                 new Gossip.PingResult(ID, EPOCH, true, rumours),
