@@ -202,22 +202,6 @@ public final class Engine implements StorageEngine {
         }
     }
 
-    /**
-     * Makes later log entries omit the values that a key already had. Older releases cannot replay
-     * such a log. Thread-safe.
-     */
-    public void enableDeltaLogging() {
-        groupCommit.enableDeltaLogging();
-    }
-
-    /**
-     * Makes later log entries hold only the changes to a large map, which 0.3.0 cannot replay.
-     * Thread-safe.
-     */
-    public void enablePatchLogging() {
-        groupCommit.enablePatchLogging();
-    }
-
     /** Lets the shard keep a checksum of each row, which 0.4.0 would not update. Thread-safe. */
     public void enableChecksums() {
         backgroundReader.enableChecksums();

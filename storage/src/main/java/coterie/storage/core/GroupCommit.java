@@ -32,8 +32,6 @@ final class GroupCommit {
 
     private volatile SideTableSummary sideTableSummary;
     private volatile @Nullable ChangeListener listener;
-    private volatile boolean logsDeltas;
-    private volatile boolean logsPatches;
     private @Nullable PreparedEntry preparedEntry;
 
     GroupCommit(
@@ -87,23 +85,7 @@ final class GroupCommit {
         WriteBatch group = buffers.unsyncedBatch();
         ShardState state = dotSequence.nextState(false, group.sideTableChanges());
         return new PreparedEntry(
-                state,
-                LogEntry.encode(
-                        log.beginEntry(),
-                        group,
-                        state,
-                        key -> logsDeltas && buffers.hasActiveRecord(key),
-                        logsPatches));
-    }
-
-    /** See {@link Engine#enableDeltaLogging}. */
-    void enableDeltaLogging() {
-        logsDeltas = true;
-    }
-
-    /** See {@link Engine#enablePatchLogging}. */
-    void enablePatchLogging() {
-        logsPatches = true;
+                state, LogEntry.encode(log.beginEntry(), group, state, buffers::hasActiveRecord));
     }
 
     /**

@@ -74,14 +74,12 @@ public final class LogEntry {
      *
      * @param isPreviousRecordLogged whether every replay of this entry also replays the key's
      *     previous record, which allows a delta
-     * @param allowsPatches whether the directory format has patches
      */
     static ByteBuffer encode(
             Output out,
             WriteBatch group,
             ShardState state,
-            Predicate<byte[]> isPreviousRecordLogged,
-            boolean allowsPatches) {
+            Predicate<byte[]> isPreviousRecordLogged) {
         int start = out.size();
         out.u8(FORMAT);
         byte[] stateBytes = state.encode();
@@ -92,7 +90,7 @@ public final class LogEntry {
             StoredRecord record = entry.record();
             if (record == null) {
                 encodeRow(out, ShardTable.RECORDS, entry.recordKey(), null);
-            } else if (allowsPatches && record.siblings().isLargeMap()) {
+            } else if (record.siblings().isLargeMap()) {
                 encodeLargeMap(
                         out,
                         entry.recordKey(),

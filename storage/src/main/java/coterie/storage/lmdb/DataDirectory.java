@@ -133,12 +133,6 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private void enableFormat(Engine engine) {
-        if (label.format() >= DirectoryLabel.FORMAT_WITH_DELTAS) {
-            engine.enableDeltaLogging();
-        }
-        if (label.format() >= DirectoryLabel.FORMAT_WITH_PATCHES) {
-            engine.enablePatchLogging();
-        }
         if (label.format() >= DirectoryLabel.FORMAT_WITH_CHECKSUMS) {
             engine.enableChecksums();
         }

@@ -46,12 +46,6 @@ record DirectoryLabel(
     /** The newest format that this build reads. */
     static final int LATEST_FORMAT = 11;
 
-    /** The first format whose commit log may omit the values of a previous record. */
-    static final int FORMAT_WITH_DELTAS = 4;
-
-    /** The first format whose commit log may hold patches of maps. */
-    static final int FORMAT_WITH_PATCHES = 5;
-
     /** The first format whose shards keep the table of checksums. */
     static final int FORMAT_WITH_CHECKSUMS = 6;
 

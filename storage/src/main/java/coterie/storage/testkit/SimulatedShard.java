@@ -70,8 +70,6 @@ public final class SimulatedShard implements EngineRuntime {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        engine.enableDeltaLogging();
-        engine.enablePatchLogging();
         if (disk.hasChecksums()) {
             engine.enableChecksums();
         }

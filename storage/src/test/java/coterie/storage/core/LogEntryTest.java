@@ -109,7 +109,7 @@ final class LogEntryTest {
         group.setListed(bytes("listed"), false);
         Output out = new Output();
         out.zeros(3);
-        assertThat(hex(LogEntry.encode(out, group, STATE, _ -> false, false)))
+        assertThat(hex(LogEntry.encode(out, group, STATE, _ -> false)))
                 .isEqualTo(FORMAT_1_HEADER + removedRowHex(1, "listed") + removedRowHex(0, "key"));
     }
 
@@ -141,15 +141,13 @@ final class LogEntryTest {
                     new byte[] {1},
                     mapOf(size),
                     new RecordLookup.Found(mapOf(size - 1)));
-            ByteBuffer entry = LogEntry.encode(new Output(), group, STATE, _ -> true, true);
+            ByteBuffer entry = LogEntry.encode(new Output(), group, STATE, _ -> true);
 
             assertThat(entry.remaining()).isLessThan(150);
             ByteBuffer patch = patchesIn(entry).getFirst();
             assertThat(RecordPatch.apply(patch, mapOf(size - 1).siblings())).isEqualTo(mapOf(size));
             assertThat(RecordPatch.apply(patch, mapOf(size - 2).siblings())).isNull();
-            assertThat(patchesIn(LogEntry.encode(new Output(), group, STATE, _ -> true, false)))
-                    .isEmpty();
-            assertThat(patchesIn(LogEntry.encode(new Output(), group, STATE, _ -> false, true)))
+            assertThat(patchesIn(LogEntry.encode(new Output(), group, STATE, _ -> false)))
                     .isEmpty();
         }
     }

@@ -137,8 +137,7 @@ final class MemtableTest {
                                         new Output(),
                                         buffers.unsyncedBatch(),
                                         STATE,
-                                        buffers::hasActiveRecord,
-                                        false),
+                                        buffers::hasActiveRecord),
                                 () -> {});
                         check(buffers, model);
                         assertThat(buffers.activeBytes())
@@ -208,7 +207,7 @@ final class MemtableTest {
 
     static void sync(WriteBuffers buffers) {
         buffers.onSynced(
-                LogEntry.encode(new Output(), buffers.unsyncedBatch(), STATE, _ -> false, false),
+                LogEntry.encode(new Output(), buffers.unsyncedBatch(), STATE, _ -> false),
                 () -> {});
     }
 

@@ -70,9 +70,6 @@ final class LogModelTest {
         for (int round = 0; round < ROUNDS; round++) {
             LmdbTestStore store = new LmdbTestStore(directory, SETTINGS, random);
             for (int step = 0; step < 20; step++) {
-                if (step == 3) {
-                    store.engine.enablePatchLogging();
-                }
                 if (step == 6 * round) {
                     EngineInternals.requestFlush(store.engine);
                 }
