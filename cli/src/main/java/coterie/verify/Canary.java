@@ -102,14 +102,6 @@ public final class Canary {
      */
     private final List<FeedCopy> feedCopies = new ArrayList<>();
 
-    /**
-     * @param bucket a bucket that keeps siblings
-     * @param withStrong whether strong keys are checked too
-     */
-    public Canary(Coterie client, String bucket, boolean withStrong) {
-        this(client, bucket, withStrong, false, false);
-    }
-
     /** Creates a canary that can also check the bucket's change feed and maps. */
     public Canary(
             Coterie client, String bucket, boolean withStrong, boolean withFeed, boolean withMaps) {

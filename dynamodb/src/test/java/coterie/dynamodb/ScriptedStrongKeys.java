@@ -2,6 +2,7 @@ package coterie.dynamodb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.api.Coverage;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
@@ -196,10 +197,10 @@ final class ScriptedStrongKeys {
             }
             // Expired keys count, so that pages can be short or empty, as with tombstones.
             if (++examined == request.limit() || bytes >= request.maxBytes()) {
-                return new RangeOutcome.Page(entries, key.bytes());
+                return new RangeOutcome.Page(entries, key.bytes(), Coverage.COMPLETE);
             }
         }
-        return new RangeOutcome.Page(entries, null);
+        return new RangeOutcome.Page(entries, null, Coverage.COMPLETE);
     }
 
     /** One node's access to the keys, with a fixed latency in each direction. */

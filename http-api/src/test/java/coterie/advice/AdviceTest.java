@@ -161,7 +161,10 @@ class AdviceTest {
                         5);
         return Staleness.of(
                 cluster(3).metadata(),
-                Map.of("n1", new ReadCheckReport(1, checked == 0 ? List.of() : List.of(count))),
+                Map.of(
+                        "n1",
+                        new ReadCheckReport(
+                                1, checked == 0 ? List.of() : List.of(count), List.of())),
                 _ -> true);
     }
 
@@ -299,7 +302,7 @@ class AdviceTest {
     void missingChecksAreExplained() {
         Map<String, @Nullable ReadCheckReport> silent = Collections.singletonMap("n2", null);
         Map<String, @Nullable ReadCheckReport> off =
-                Map.of("n1", new ReadCheckReport(0, List.of()));
+                Map.of("n1", new ReadCheckReport(0, List.of(), List.of()));
         ClusterMetadata metadata = cluster(3).metadata();
 
         assertThat(adviceForBucket(99, checks(1, 1, 0, 0)).notice()).isNull();

@@ -9,6 +9,7 @@ import coterie.http.admin.PreparedBackup;
 import coterie.http.document.CorruptionDocument;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
+import coterie.http.edge.HostCheck;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RpcApi;
@@ -22,6 +23,7 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.ring.await.Await;
+import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import coterie.storage.CompactionStatus;
 import coterie.storage.StorageStatistics;
@@ -108,7 +110,11 @@ public final class ApiServer implements AutoCloseable {
                 members,
                 strong,
                 limits(10 * MAX_VALUE_BYTES),
-                new AccessPolicy(Secrets.NONE, false, false));
+                new AccessPolicy(
+                        Secrets.NONE,
+                        new HostCheck(Set.of(), false),
+                        false,
+                        new AccessKeys(Secrets.NONE)));
     }
 
     public ApiServer(ClientLimits limits, AccessPolicy access) {

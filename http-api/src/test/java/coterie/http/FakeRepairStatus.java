@@ -84,7 +84,7 @@ public final class FakeRepairStatus implements RepairStatus {
 
     @Override
     public void reportReadChecks(Consumer<ReadCheckReport> listener) {
-        listener.accept(new ReadCheckReport(1, readChecks));
+        listener.accept(new ReadCheckReport(1, readChecks, List.of()));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.replication.api.Coverage;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.Health;
 import coterie.replication.api.KeyValueStore;
@@ -238,7 +239,8 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
                                 new RangeOutcome.Entry(
                                         key, new ReadOutcome.Read(siblings(key), receipt(2)), null))
                         .toList();
-        runAsync(() -> listener.accept(new RangeOutcome.Page(entries, request.from())));
+        runAsync(() ->
+                listener.accept(new RangeOutcome.Page(entries, request.from(), Coverage.COMPLETE)));
     }
 
     @Override

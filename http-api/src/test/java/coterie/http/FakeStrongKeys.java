@@ -1,5 +1,6 @@
 package coterie.http;
 
+import coterie.replication.api.Coverage;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.RangeOutcome;
@@ -115,7 +116,7 @@ public final class FakeStrongKeys implements StrongKeys {
 
     @Override
     public void rangeStrong(RangeRequest request, Consumer<RangeOutcome> listener) {
-        listener.accept(new RangeOutcome.Page(List.of(), null));
+        listener.accept(new RangeOutcome.Page(List.of(), null, Coverage.COMPLETE));
     }
 
     @Override

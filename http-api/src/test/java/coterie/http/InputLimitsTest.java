@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import coterie.http.edge.AccessPolicy;
+import coterie.http.edge.HostCheck;
 import coterie.http.edge.RouterBuilder;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.transport.PeerSettings;
+import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import coterie.storage.Change;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -82,7 +85,13 @@ class InputLimitsTest {
     }
 
     private final ApiServer api =
-            new ApiServer(ApiServer.limits(1 << 30), new AccessPolicy(Secrets.NONE, false, false));
+            new ApiServer(
+                    ApiServer.limits(1 << 30),
+                    new AccessPolicy(
+                            Secrets.NONE,
+                            new HostCheck(Set.of(), false),
+                            false,
+                            new AccessKeys(Secrets.NONE)));
 
     private static void limit(String name, int bytes, String... routes) {
         for (String route : routes) {

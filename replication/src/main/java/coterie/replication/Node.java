@@ -98,20 +98,6 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     /**
-     * Creates a node of a cluster whose metadata never changes.
-     *
-     * @param self this node, which must be a member
-     * @param shardDependencies the dependencies of each shard, in shard order
-     */
-    public Node(
-            NodeId self,
-            ClusterMetadata metadata,
-            NodeSettings settings,
-            List<ShardDependencies> shardDependencies) {
-        this(self, metadata, settings, shardDependencies, null, null);
-    }
-
-    /**
      * @param self this node, which must be a member
      * @param metadata the latest cluster metadata that this node knows
      * @param shardDependencies the dependencies of each shard, in shard order

@@ -172,7 +172,9 @@ public final class ShardFixture {
                         self,
                         ClusterMetadata.initial(ring).upgradedTo(version),
                         settings,
-                        List.of(dependencies));
+                        List.of(dependencies),
+                        null,
+                        null);
         ShardContext context =
                 new ShardContext(
                         node,

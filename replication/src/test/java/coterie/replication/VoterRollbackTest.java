@@ -97,7 +97,14 @@ class VoterRollbackTest {
                 List.of(new ShardDependencies(environment, environment, engine, _ -> {})),
                 log,
                 new RollbackInputs(
-                        99, RunHistory.NONE, 1, (_, onDurable) -> time.schedule(0, onDurable)));
+                        99,
+                        RunHistory.NONE,
+                        1,
+                        (_, onDurable) -> time.schedule(0, onDurable),
+                        0,
+                        false,
+                        0,
+                        0));
     }
 
     private static Member member(String name) {

@@ -1,6 +1,5 @@
 package coterie.server;
 
-import coterie.consensus.Generation;
 import coterie.replication.membership.StoredLogSummary;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.ring.ClusterId;
@@ -134,10 +133,5 @@ public record RecoveryPlan(
     private static List<NodeId> chooseVoters(List<NodeId> localNodes) {
         int count = Math.min(MAX_VOTERS, localNodes.size());
         return localNodes.stream().sorted().limit(count == 4 ? 3 : count).toList();
-    }
-
-    /** Returns the generation of the metadata log that the recovery replaces. */
-    public Generation generation() {
-        return logSource.log().generation();
     }
 }

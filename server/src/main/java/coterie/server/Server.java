@@ -11,7 +11,6 @@ import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
 import coterie.replication.api.KeyValueStore;
-import coterie.replication.api.StrongKeys;
 import coterie.replication.membership.DiskRegistry;
 import coterie.replication.membership.JoinCodec;
 import coterie.replication.membership.JoinHandler;
@@ -470,10 +469,6 @@ public final class Server {
         return node;
     }
 
-    public NodeId id() {
-        return identity.id();
-    }
-
     /** Returns the URL for clients. */
     public String url() {
         // No certificate is valid for a wildcard address.
@@ -489,11 +484,6 @@ public final class Server {
     /** Gives in-process access to ordinary keys, bypassing the readiness gate. */
     public KeyValueStore store() {
         return node.ordinaryKeys();
-    }
-
-    /** Gives in-process access to strong keys, bypassing the readiness gate. */
-    public StrongKeys strongKeys() {
-        return node.strongKeys();
     }
 
     /** Whether the node accepts reads and writes. */

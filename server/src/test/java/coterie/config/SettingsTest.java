@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.http.edge.AccessPolicy;
+import coterie.http.edge.HostCheck;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.NodeId;
+import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -334,9 +337,19 @@ class SettingsTest {
                 flag(Setting.ROOT_TOKEN_FILE, file.toString()).flag(Setting.LOCAL_HOSTS, "true");
 
         assertThat(Settings.from(sources).security().access())
-                .isEqualTo(new AccessPolicy(new Secrets(List.of(token)), true, false));
+                .isEqualTo(
+                        new AccessPolicy(
+                                new Secrets(List.of(token)),
+                                new HostCheck(Set.of(), true),
+                                false,
+                                new AccessKeys(Secrets.NONE)));
         assertThat(Settings.defaults().security().access())
-                .isEqualTo(new AccessPolicy(Secrets.NONE, false, false));
+                .isEqualTo(
+                        new AccessPolicy(
+                                Secrets.NONE,
+                                new HostCheck(Set.of(), false),
+                                false,
+                                new AccessKeys(Secrets.NONE)));
     }
 
     @Test

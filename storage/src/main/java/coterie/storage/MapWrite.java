@@ -85,29 +85,6 @@ public record MapWrite(
     /** The generations of this many ended markers stay, in case the read has missed a renewal. */
     static final int MAX_ENDED_MARKERS = 4;
 
-    /** Creates a write that has read no markers, for a cluster whose clocks have not stepped. */
-    public MapWrite(
-            MapUpdate update,
-            Siblings readSiblings,
-            @Nullable CausalContext context,
-            long writtenAtMillis,
-            int replicaCount,
-            long clusterMillis,
-            int maxSingleIds) {
-        this(
-                update,
-                readSiblings,
-                Siblings.NONE,
-                context,
-                writtenAtMillis,
-                replicaCount,
-                clusterMillis,
-                clusterMillis,
-                maxSingleIds,
-                null,
-                true);
-    }
-
     public IdSpace idSpace() {
         return IdSpace.of(update.maxBytes());
     }

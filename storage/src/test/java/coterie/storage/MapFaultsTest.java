@@ -220,7 +220,7 @@ class MapFaultsTest {
             a.increment("id", 1);
             Siblings first = a.siblings();
             b.apply(
-                    new MapWrite(
+                    MapWrites.of(
                             adding(MapEntry.counter("n", "id", 1)),
                             Siblings.NONE,
                             null,

@@ -52,11 +52,6 @@ public class Runs<R> {
         return sorted(metric)[results.size() - 1];
     }
 
-    /** For tables, in which a single run must not look perfectly stable: it has NaN. */
-    public double spread(ToDoubleFunction<R> metric) {
-        return results.size() < 2 ? Double.NaN : relativeRange(metric);
-    }
-
     /** The range as a fraction of the median. Scripts that read CSV or JSON expect this number. */
     public double relativeRange(ToDoubleFunction<R> metric) {
         return (max(metric) - min(metric)) / median(metric);

@@ -104,7 +104,7 @@ class BackupTest {
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(directory, 3, fastProbes()).awaitClusterId()) {
             writeTestValues(cluster.client());
-            Canary canary = new Canary(cluster.client(), "canary", true);
+            Canary canary = new Canary(cluster.client(), "canary", true, false, false);
             try (VerifyLoad load = new VerifyLoad(canary)) {
                 load.awaitProgress();
                 Path file = backUp(cluster, 2);

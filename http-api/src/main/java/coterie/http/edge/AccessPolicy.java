@@ -3,7 +3,6 @@ package coterie.http.edge;
 import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import java.util.Collection;
-import java.util.Set;
 
 /**
  * The settings that decide how callers authenticate.
@@ -12,15 +11,6 @@ import java.util.Set;
  */
 public record AccessPolicy(
         Secrets rootTokens, HostCheck hosts, boolean acceptsCertificates, AccessKeys accessKeys) {
-
-    /** A policy without access keys or host names. */
-    public AccessPolicy(Secrets rootTokens, boolean localHostsOnly, boolean acceptsCertificates) {
-        this(
-                rootTokens,
-                new HostCheck(Set.of(), localHostsOnly),
-                acceptsCertificates,
-                new AccessKeys(Secrets.NONE));
-    }
 
     /** Returns a policy that also accepts these names in the Host header. */
     public AccessPolicy withHostNames(Collection<String> names) {

@@ -11,6 +11,7 @@ import coterie.replication.membership.metadata.Command;
 import coterie.replication.membership.metadata.Credential;
 import coterie.replication.membership.metadata.Grant;
 import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -347,7 +349,11 @@ class AccessTest {
         try (ApiServer secured =
                 new ApiServer(
                         ApiServer.limits(1 << 20),
-                        new AccessPolicy(Secrets.read(file), false, false))) {
+                        new AccessPolicy(
+                                Secrets.read(file),
+                                new HostCheck(Set.of(), false),
+                                false,
+                                new AccessKeys(Secrets.NONE)))) {
             assertThat(secured.request("GET", "/v1/node").status()).isEqualTo(401);
             assertThat(
                             secured.put(
@@ -387,7 +393,11 @@ class AccessTest {
         try (ApiServer dev =
                         new ApiServer(
                                 ApiServer.limits(1 << 20),
-                                new AccessPolicy(Secrets.NONE, true, false));
+                                new AccessPolicy(
+                                        Secrets.NONE,
+                                        new HostCheck(Set.of(), true),
+                                        false,
+                                        new AccessKeys(Secrets.NONE)));
                 RawClient client = dev.client()) {
             ToIntFunction<String> status =
                     host ->

@@ -11,6 +11,7 @@ import coterie.http.FakeStore;
 import coterie.http.RawClient;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
+import coterie.http.edge.HostCheck;
 import coterie.http.edge.Subrequests;
 import coterie.http.edge.TrustedProxies;
 import coterie.replication.api.Failure;
@@ -22,6 +23,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.Epoch;
 import coterie.ring.await.Await;
+import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
@@ -29,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
@@ -64,7 +67,11 @@ class BatchRouteTest {
                         Duration.ofHours(1),
                         Duration.ofHours(1),
                         TrustedProxies.NONE),
-                new AccessPolicy(Secrets.NONE, false, false));
+                new AccessPolicy(
+                        Secrets.NONE,
+                        new HostCheck(Set.of(), false),
+                        false,
+                        new AccessKeys(Secrets.NONE)));
     }
 
     private static String op(String op, String key, String extraFields) {

@@ -6,12 +6,14 @@ import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.http.edge.AccessPolicy;
+import coterie.http.edge.HostCheck;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.strong.register.Version;
 import coterie.ring.Key;
+import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import coterie.storage.version.Content;
 import java.util.HashSet;
@@ -43,7 +45,11 @@ class LargeRequestTest {
                     3,
                     strong,
                     ApiServer.limits(10L * BYTES),
-                    new AccessPolicy(Secrets.NONE, false, false));
+                    new AccessPolicy(
+                            Secrets.NONE,
+                            new HostCheck(Set.of(), false),
+                            false,
+                            new AccessKeys(Secrets.NONE)));
 
     LargeRequestTest() {
         api.store.storeLarge("b", "k", BYTES);

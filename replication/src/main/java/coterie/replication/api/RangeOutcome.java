@@ -16,12 +16,7 @@ public sealed interface RangeOutcome permits RangeOutcome.Page, Failure {
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Page(List<Entry> entries, byte @Nullable [] next, Coverage coverage)
-            implements RangeOutcome {
-
-        public Page(List<Entry> entries, byte @Nullable [] next) {
-            this(entries, next, Coverage.COMPLETE);
-        }
-    }
+            implements RangeOutcome {}
 
     /** A key with its ordinary or its strong value. */
     record Entry(

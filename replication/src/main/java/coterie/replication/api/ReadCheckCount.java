@@ -75,8 +75,6 @@ public record ReadCheckCount(
      */
     public record Weights(double all, double squares, double stale, double unknown, double open) {
 
-        public static final Weights NONE = new Weights(0, 0, 0, 0, 0);
-
         Weights plus(Weights other) {
             return new Weights(
                     all + other.all,

@@ -14,10 +14,6 @@ import java.util.stream.Collectors;
  */
 public record ReadCheckReport(int percent, List<ReadCheckCount> counts, List<String> weakened) {
 
-    public ReadCheckReport(int percent, List<ReadCheckCount> counts) {
-        this(percent, counts, List.of());
-    }
-
     /** Returns the cluster's counts. One member's writes can put another's reads in doubt. */
     public static List<ReadCheckCount> combine(List<ReadCheckReport> reports) {
         Set<String> weakened =

@@ -1,6 +1,5 @@
 package coterie.replication.membership;
 
-import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.membership.metadata.DirectoryId;
 import coterie.replication.membership.metadata.MemberAddress;
 import coterie.ring.ClusterId;
@@ -31,24 +30,6 @@ public record JoinRequest(
         int newestMetadataFormat,
         boolean namesRegion,
         @Nullable DirectoryId directory) {
-
-    /** Creates the request of a node that runs this build. */
-    public JoinRequest(
-            Member member,
-            MemberAddress address,
-            @Nullable NodeId replaces,
-            @Nullable ClusterId cluster,
-            Formats formats) {
-        this(
-                member,
-                address,
-                replaces,
-                cluster,
-                formats,
-                ClusterVersion.LATEST.metadataFormat(),
-                !member.isInHomeRegion(),
-                null);
-    }
 
     /**
      * The format versions that all members must be able to read.

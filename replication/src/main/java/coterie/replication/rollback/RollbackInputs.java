@@ -26,11 +26,6 @@ public record RollbackInputs(
         long acceptedCopyId,
         long guessedPurgeMillis) {
 
-    /** For a node that registers no directory. */
-    public RollbackInputs(long runId, RunHistory history, long fileIdentity, StateStore store) {
-        this(runId, history, fileIdentity, store, 0, false, 0, 0);
-    }
-
     /** Whether the directory's files have been copied since the node last ran. */
     boolean isCopiedDirectory() {
         return history.fileIdentity() != 0 && history.fileIdentity() != fileIdentity;

@@ -172,14 +172,6 @@ final class FrameReader {
         end += length;
     }
 
-    /** Writes a frame's length prefix. */
-    static void putLength(byte[] bytes, int offset, int length) {
-        bytes[offset] = (byte) (length >>> 24);
-        bytes[offset + 1] = (byte) (length >>> 16);
-        bytes[offset + 2] = (byte) (length >>> 8);
-        bytes[offset + 3] = (byte) length;
-    }
-
     private int lengthAt(int offset) {
         return (buffer[offset] << 24)
                 | ((buffer[offset + 1] & 0xFF) << 16)

@@ -47,22 +47,6 @@ public record PeerSettings(
         initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));
     }
 
-    public PeerSettings withAuthenticator(PeerAuthenticator newAuthenticator) {
-        return new PeerSettings(
-                clusterId,
-                self,
-                bind,
-                advertised,
-                httpAdvertised,
-                peers,
-                initialMembers,
-                runId,
-                limits,
-                newAuthenticator,
-                holdsUpgrade,
-                isNew);
-    }
-
     /** Creates settings without initial members, a run id or authentication. */
     public PeerSettings(
             ClusterId clusterId,

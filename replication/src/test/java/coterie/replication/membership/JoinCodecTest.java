@@ -25,14 +25,14 @@ class JoinCodecTest {
 
     private static final ClusterId CLUSTER = new ClusterId("0123456789abcdef");
     private static final JoinRequest MINIMAL_REQUEST =
-            new JoinRequest(
+            JoinRequests.of(
                     new Member(new NodeId("n4"), "a", 1),
                     new MemberAddress(new HostPort("h", 1), new HostPort("h", 2)),
                     null,
                     null,
                     new JoinRequest.Formats(1, 2, 3));
     private static final JoinRequest FULL_REQUEST =
-            new JoinRequest(
+            JoinRequests.of(
                     new Member(new NodeId("n4"), "a", 0),
                     new MemberAddress(new HostPort("h", 1), null),
                     new NodeId("n2"),

@@ -133,7 +133,7 @@ class JoinHandlerTest {
     }
 
     private static JoinRequest request(NodeId id, int port, int weight) {
-        return new JoinRequest(
+        return JoinRequests.of(
                 new Member(id, Member.DEFAULT_ZONE, weight),
                 address(port),
                 null,
@@ -143,7 +143,7 @@ class JoinHandlerTest {
 
     private static JoinRequest replacing(NodeId replaced) {
         JoinRequest baseRequest = request(N4, 4, 1);
-        return new JoinRequest(
+        return JoinRequests.of(
                 baseRequest.member(), baseRequest.address(), replaced, null, baseRequest.formats());
     }
 
@@ -301,7 +301,7 @@ class JoinHandlerTest {
         assertRejected(request(N4, 3, 1), Reason.ADDRESS_IN_USE, "n3 already has the address h:3");
         JoinRequest baseRequest = request(N4, 4, 1);
         assertRejected(
-                new JoinRequest(
+                JoinRequests.of(
                         baseRequest.member(),
                         baseRequest.address(),
                         null,
@@ -311,7 +311,7 @@ class JoinHandlerTest {
                 "n4 belongs to the cluster 00000000000000ff",
                 "n1 belongs to the cluster " + CLUSTER);
         assertRejected(
-                new JoinRequest(
+                JoinRequests.of(
                         baseRequest.member(),
                         baseRequest.address(),
                         null,

@@ -245,7 +245,9 @@ class OutageTest {
                         context.self(),
                         context.rings().metadata(),
                         context.settings(),
-                        List.of(dependencies));
+                        List.of(dependencies),
+                        null,
+                        null);
 
         assertThat(node.areHintsEnabled()).isEqualTo(isEnabled);
     }

@@ -122,7 +122,12 @@ class TombstoneCollectorTest {
         PeerReply reply =
                 n1.serve(
                         new CollectTombstones(
-                                1, n1.context.epoch(), partition, phase, List.of(purge)));
+                                1,
+                                n1.context.epoch(),
+                                partition,
+                                phase,
+                                List.of(purge),
+                                List.of()));
         return ((RepairReply.Collected) reply).indexes().get(0);
     }
 
@@ -329,7 +334,7 @@ class TombstoneCollectorTest {
         PeerReply reply =
                 n1.serve(
                         new CollectTombstones(
-                                1, n1.context.epoch(), partition, Phase.AGREE, purges));
+                                1, n1.context.epoch(), partition, Phase.AGREE, purges, List.of()));
 
         assertThat(((RepairReply.Collected) reply).indexes().stream()).containsExactly(1);
     }

@@ -119,7 +119,11 @@ class RollbackGuardTest {
                                 pendingSaves.add(() -> {
                                     disk = state;
                                     onDurable.run();
-                                }));
+                                }),
+                        0,
+                        false,
+                        0,
+                        0);
         RollbackGuard guard =
                 new RollbackGuard(inputs, environment, new FakePort(), () -> Epoch.FIRST);
         guard.start();

@@ -12,6 +12,7 @@ import coterie.ring.await.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -109,7 +110,7 @@ class HostilePeerTest {
     void closesAConnectionWhoseFrameIsTooLong() throws Exception {
         try (RawPeer peer = connectAsMember()) {
             byte[] length = new byte[FrameReader.HEADER_BYTES];
-            FrameReader.putLength(length, 0, TransportFixture.LIMITS.frameBytes() + 1);
+            ByteBuffer.wrap(length).putInt(TransportFixture.LIMITS.frameBytes() + 1);
             peer.write(length);
             assertThat(peer.isClosedByPeer()).isTrue();
         }
@@ -140,7 +141,7 @@ class HostilePeerTest {
         try (RawPeer peer = connectAsMember()) {
             byte[] message = RawPeer.bytesOf(new Gossip.Ping(4, Epoch.FIRST, List.of()));
             byte[] length = new byte[FrameReader.HEADER_BYTES];
-            FrameReader.putLength(length, 0, message.length);
+            ByteBuffer.wrap(length).putInt(message.length);
             for (byte b : length) {
                 peer.write(new byte[] {b});
             }

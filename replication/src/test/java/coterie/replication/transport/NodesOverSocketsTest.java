@@ -68,7 +68,7 @@ class NodesOverSocketsTest {
                             Await.next(engines),
                             event -> {}));
         }
-        Node node = new Node(self, TestMetadata.of(RING), NodeSettings.DEFAULT, parts);
+        Node node = new Node(self, TestMetadata.of(RING), NodeSettings.DEFAULT, parts, null, null);
         fixture.start(transport, node.peerListener());
         node.start();
         return new StartedNode(node, transport);

@@ -50,10 +50,10 @@ class PeerAuthenticatorTest {
         try (TransportFixture fixture = new TransportFixture()) {
             RecordingPeerListener listener = new RecordingPeerListener();
             PeerTransport n1 =
-                    fixture.start(fixture.settings(N1).withAuthenticator(first), listener);
+                    fixture.start(withAuthenticator(fixture.settings(N1), first), listener);
             PeerTransport n2 =
                     fixture.start(
-                            fixture.settings(N2).withAuthenticator(second),
+                            withAuthenticator(fixture.settings(N2), second),
                             new RecordingPeerListener());
             Await.until(
                     "both nodes are connected",
@@ -74,10 +74,10 @@ class PeerAuthenticatorTest {
         try (TransportFixture fixture = new TransportFixture()) {
             PeerTransport n1 =
                     fixture.start(
-                            fixture.settings(N1).withAuthenticator(first),
+                            withAuthenticator(fixture.settings(N1), first),
                             new RecordingPeerListener());
             fixture.start(
-                    fixture.settings(N2).withAuthenticator(second), new RecordingPeerListener());
+                    withAuthenticator(fixture.settings(N2), second), new RecordingPeerListener());
             Await.until(
                     "the peer is rejected",
                     () ->
@@ -175,5 +175,22 @@ class PeerAuthenticatorTest {
         assertThatThrownBy(() -> replayTarget.writeInbound(capturedTraffic))
                 .hasMessageContaining("same cluster secret");
         assertThat(replayTarget.inboundMessages()).isEmpty();
+    }
+
+    private static PeerSettings withAuthenticator(
+            PeerSettings base, PeerAuthenticator authenticator) {
+        return new PeerSettings(
+                base.clusterId(),
+                base.self(),
+                base.bind(),
+                base.advertised(),
+                base.httpAdvertised(),
+                base.peers(),
+                base.initialMembers(),
+                base.runId(),
+                base.limits(),
+                authenticator,
+                base.holdsUpgrade(),
+                base.isNew());
     }
 }

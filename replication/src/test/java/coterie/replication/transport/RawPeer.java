@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /** A blocking socket with which tests send valid or invalid frames of the peer protocol. */
@@ -71,7 +72,7 @@ final class RawPeer implements AutoCloseable {
     /** Writes the bytes with a length prefix. */
     void writeFrame(byte[] bytes) throws IOException {
         byte[] frame = new byte[FrameReader.HEADER_BYTES + bytes.length];
-        FrameReader.putLength(frame, 0, bytes.length);
+        ByteBuffer.wrap(frame).putInt(bytes.length);
         System.arraycopy(bytes, 0, frame, FrameReader.HEADER_BYTES, bytes.length);
         write(frame);
     }

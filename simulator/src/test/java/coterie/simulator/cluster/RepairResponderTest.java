@@ -54,7 +54,8 @@ class RepairResponderTest {
                                         new Purge(
                                                 new ExpectedVersion(
                                                         keyOutsidePartitionZero(),
-                                                        VersionDigest.NONE)))));
+                                                        VersionDigest.NONE))),
+                                List.of()));
 
         for (RepairRequest<?> request : invalidRequests) {
             cluster.injectMessage("n1", "n2", request);

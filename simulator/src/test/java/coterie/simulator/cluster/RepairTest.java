@@ -190,7 +190,8 @@ class RepairTest {
                             Epoch.FIRST,
                             cluster.partition(),
                             RepairRequest.Phase.DROP,
-                            List.of(new Purge(ExpectedVersion.of(cluster.key(), record)))));
+                            List.of(new Purge(ExpectedVersion.of(cluster.key(), record))),
+                            List.of()));
         }
         cluster.settle();
 

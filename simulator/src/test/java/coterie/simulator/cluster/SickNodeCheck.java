@@ -7,6 +7,7 @@ import coterie.replication.api.Health;
 import coterie.replication.membership.JoinCodec;
 import coterie.replication.membership.JoinHandler;
 import coterie.replication.membership.JoinRequest;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RingSettings;
@@ -250,7 +251,10 @@ final class SickNodeCheck implements Interceptor {
                         SimulatedCluster.address(id),
                         null,
                         null,
-                        JoinCodec.formats());
+                        JoinCodec.formats(),
+                        ClusterVersion.LATEST.metadataFormat(),
+                        false,
+                        null);
         Node contact = script.anyMemberExcept(sick).process().node();
         // The handler reads a snapshot once the join is committed, and the simulator takes over.
         new JoinHandler(

@@ -169,8 +169,7 @@ final class Applier {
                                     dotSequence,
                                     runtime.wallMillis(),
                                     dotSequence.state().commitNumber() + 1,
-                                    settings.maxHintBytes(),
-                                    settings.maxPrunableEntries()));
+                                    settings.maxHintBytes()));
             sideTransaction = transaction;
         }
         return transaction;

@@ -44,16 +44,13 @@ public final class SideTableTransaction {
      * @param nowMillis this node's wall clock
      * @param commit the number of the commit that will contain the transaction
      * @param hintBytesPerTarget the maximum size of the hints for one target
-     * @param maxPrunableEntries how many prunable entries (whose actors wrote no current value) a
-     *     causal context may keep permanently; see {@link Purge}
      */
     public record CommitParameters(
             Partitioner partitioner,
             DotSource dotSource,
             long nowMillis,
             long commit,
-            long hintBytesPerTarget,
-            int maxPrunableEntries) {}
+            long hintBytesPerTarget) {}
 
     private final Rows rows;
     private final SideTableSummary summary;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.storage.MapWrite;
+import coterie.storage.MapWrites;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Actor;
@@ -19,7 +20,7 @@ class IdSpaceWarningsTest {
     void warningsAreLimitedAndEndWhenTheMapShrinksOrIsIdle() {
         MapEntry entry = MapEntry.counter("n", "i".repeat(40), 1);
         MapWrite write =
-                new MapWrite(
+                MapWrites.of(
                         new MapUpdate(List.of(entry), List.of(), List.of(), 10),
                         Siblings.NONE,
                         null,

@@ -7,7 +7,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.Listing;
-import coterie.storage.MapWrite;
+import coterie.storage.MapWrites;
 import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
@@ -79,7 +79,7 @@ final class LogModelTest {
                                 .mapToObj(i -> MapEntry.flag("f" + i))
                                 .toList();
                 MapUpdate update = new MapUpdate(flags, List.of(), List.of(), 1 << 20);
-                store.updateAsync(key, new MapWrite(update, Siblings.NONE, null, 0, 3, 0, 256))
+                store.updateAsync(key, MapWrites.of(update, Siblings.NONE, null, 0, 3, 0, 256))
                         .join();
             }
             RecordLookup acknowledged = store.read(key);

@@ -240,7 +240,7 @@ class JavaClientTest {
 
     @Test
     void verifyDetectsKeysDeletedByAnotherClient() {
-        Canary canary = new Canary(cluster.client(), "tampered", true);
+        Canary canary = new Canary(cluster.client(), "tampered", true, false, false);
         canary.runLoad(500, () -> canary.results().checkCount() < 200);
         List<String> keys = cluster.run(0, "keys", "tampered").assertSuccess().lines().toList();
         keys.forEach(key -> cluster.run(0, "delete", "tampered", key, "--session").assertSuccess());
@@ -260,7 +260,12 @@ class JavaClientTest {
     @Test
     void verifyReportsUnknownWhenNoWriteSucceeds() {
         Canary canary =
-                new Canary(cluster.client().with("Content-Encoding", "gzip"), "refused", true);
+                new Canary(
+                        cluster.client().with("Content-Encoding", "gzip"),
+                        "refused",
+                        true,
+                        false,
+                        false);
         canary.runLoad(500, () -> canary.results().checkCount() < 50);
         assertThat(canary.runFinalChecks(Duration.ZERO).reportLines())
                 .filteredOn(line -> line.startsWith("UNKNOWN"))

@@ -168,7 +168,7 @@ class PorcupineTest {
 
     private static VerifyLoad record(
             Coterie client, OutputStream history, boolean withStrong, StrictQuorums... settings) {
-        Canary canary = new Canary(client, "porcupine", withStrong);
+        Canary canary = new Canary(client, "porcupine", withStrong, false, false);
         canary.recordHistory(new HistoryRecorder(history), List.of(settings));
         return new VerifyLoad(canary);
     }

@@ -47,7 +47,9 @@ class SoakTest {
                                                         .mapToObj(cluster::url)
                                                         .toArray(String[]::new)),
                                         "soak",
-                                        true))) {
+                                        true,
+                                        false,
+                                        false))) {
             List<NodeUnderTest.Footprint> footprints = new ArrayList<>();
             Map<String, Integer> faults = new TreeMap<>();
             for (int period = 0; period < 5; period++) {

@@ -60,8 +60,4 @@ final class PendingPings {
         }
         return pingsById.remove(id);
     }
-
-    int size() {
-        return pingsById.size();
-    }
 }

@@ -27,10 +27,6 @@ public sealed interface RegisterReply extends PeerReply {
     record AcceptorResponse(long id, Epoch epoch, AcceptorReply result, long ageNanos)
             implements RegisterReply {
 
-        public AcceptorResponse(long id, Epoch epoch, AcceptorReply reply) {
-            this(id, epoch, reply, 0);
-        }
-
         @Override
         public void encode(Output out) {
             AcceptorMessageCodec.encode(out, result);

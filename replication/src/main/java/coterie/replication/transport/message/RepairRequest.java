@@ -209,11 +209,6 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
 
         private static final List<Phase> PHASES = List.of(Phase.values());
 
-        public CollectTombstones(
-                long id, Epoch epoch, PartitionId partition, Phase phase, List<Purge> tombstones) {
-            this(id, epoch, partition, phase, tombstones, List.of());
-        }
-
         @Override
         public Class<RepairReply.Collected> replyType() {
             return RepairReply.Collected.class;

@@ -5,7 +5,7 @@ import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.membership.JoinCodec;
-import coterie.replication.membership.JoinRequest;
+import coterie.replication.membership.JoinRequests;
 import coterie.replication.membership.JoinResponse;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.metadata.Command;
@@ -89,7 +89,7 @@ class PeerBytesFuzzTest {
                 DurableStateCodec::decode);
         fuzz(JoinCodec.encode(new JoinResponse.Joined(ID, log)), JoinCodec::decodeResponse);
         fuzz(
-                JoinCodec.encode(new JoinRequest(N2, ADDRESS, N1, ID, JoinCodec.formats())),
+                JoinCodec.encode(JoinRequests.of(N2, ADDRESS, N1, ID, JoinCodec.formats())),
                 JoinCodec::decodeRequest);
         fuzz(
                 HexFormat.of()

@@ -246,7 +246,7 @@ final class RegisterExamples {
                             optionalFencingToken(random),
                             timeoutMillis,
                             random.nextBoolean());
-            case 2 -> new RegisterReply.AcceptorResponse(id, epoch, reply(random));
+            case 2 -> new RegisterReply.AcceptorResponse(id, epoch, reply(random), 0);
             default -> new RegisterReply.ProposeReply(id, epoch, outcome(random));
         };
     }

@@ -98,13 +98,14 @@ class RegisterLayoutTest {
     void encodesAcceptorReplies() {
         assertLayout(
                 new RegisterReply.AcceptorResponse(
-                        0x102, EPOCH, new AcceptorReply.CurrentState(BALLOT, true, true, STATE)),
+                        0x102, EPOCH, new AcceptorReply.CurrentState(BALLOT, true, true, STATE), 0),
                 "b0" + HEADER + "00" + "03" + BALLOT_BYTES + STATE_BYTES);
         assertLayout(
-                new RegisterReply.AcceptorResponse(0x102, EPOCH, new AcceptorReply.Voted(true)),
+                new RegisterReply.AcceptorResponse(0x102, EPOCH, new AcceptorReply.Voted(true), 0),
                 "b0" + HEADER + "01" + "01");
         assertLayout(
-                new RegisterReply.AcceptorResponse(0x102, EPOCH, new AcceptorReply.Refused(BALLOT)),
+                new RegisterReply.AcceptorResponse(
+                        0x102, EPOCH, new AcceptorReply.Refused(BALLOT), 0),
                 "b0" + HEADER + "02" + BALLOT_BYTES);
     }
 
@@ -206,7 +207,7 @@ class RegisterLayoutTest {
         String id = "0000000000000001" + "0000000000000002" + "0000000000000003";
         assertLayout(
                 new RegisterReply.AcceptorResponse(
-                        0x102, EPOCH, new AcceptorReply.CurrentState(BALLOT, true, true, state)),
+                        0x102, EPOCH, new AcceptorReply.CurrentState(BALLOT, true, true, state), 0),
                 ("b0" + HEADER + "0003" + BALLOT_BYTES)
                         + ("05" + STATE_BYTES.substring(2))
                         + (BALLOT_BYTES + "01" + "03" + id + BALLOT_BYTES + VERSION_BYTES));

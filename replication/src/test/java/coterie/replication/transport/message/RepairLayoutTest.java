@@ -87,11 +87,12 @@ class RepairLayoutTest {
                         EPOCH,
                         PARTITION,
                         RepairRequest.Phase.AGREE,
-                        List.of(new Purge(VERSION))),
+                        List.of(new Purge(VERSION)),
+                        List.of()),
                 "13" + HEADER + "003f" + "00" + "00" + "01" + KEY_BYTES + DIGEST_BYTES);
         assertLayout(
                 new RepairRequest.CollectTombstones(
-                        ID, EPOCH, PARTITION, RepairRequest.Phase.DROP, List.of()),
+                        ID, EPOCH, PARTITION, RepairRequest.Phase.DROP, List.of(), List.of()),
                 "13" + HEADER + "003f" + "01" + "00" + "00");
         assertLayout(
                 new RepairRequest.VerifiedWithAll(ID, EPOCH, PARTITION, 3_000),
@@ -126,7 +127,8 @@ class RepairLayoutTest {
                                 EPOCH,
                                 PARTITION,
                                 RepairRequest.Phase.DROP,
-                                List.of(new Purge(VERSION))));
+                                List.of(new Purge(VERSION)),
+                                List.of()));
     }
 
     @Test
@@ -152,7 +154,8 @@ class RepairLayoutTest {
                         EPOCH,
                         PARTITION,
                         RepairRequest.Phase.AGREE,
-                        List.of(new Purge(VERSION, PRUNABLE))),
+                        List.of(new Purge(VERSION, PRUNABLE)),
+                        List.of()),
                 "17"
                         + HEADER
                         + "003f"
