@@ -148,18 +148,11 @@ public record Membership(
             return rejected;
         }
         Ring newRing = change.appliedTo(ring);
-        PendingRingChange startedChange = new PendingRingChange(change, Step.BEGIN, false, newRing);
         return new Accepted(
                 newRing.hasSamePreferenceLists(ring) && !hasLiveDepartingMember(change)
-                        ? new Membership(
-                                        epoch,
-                                        ring,
-                                        startedChange,
-                                        formerMembers,
-                                        pendingDrops,
-                                        missedChanges)
-                                .completeChange()
-                        : withPendingChange(startedChange));
+                        ? endChange(newRing, change.departingMembers(), ring)
+                        : withPendingChange(
+                                new PendingRingChange(change, Step.BEGIN, false, newRing)));
     }
 
     /**

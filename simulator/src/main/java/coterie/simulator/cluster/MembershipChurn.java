@@ -57,32 +57,25 @@ public record MembershipChurn(
 
     /** The nodes run a metadata log, but the ring changes only when a test requests it. */
     static MembershipChurn onDemand(RingSettings settings, int maxDriftPpm) {
+        return withoutRandomChanges(false, settings, maxDriftPpm, VersionPlan.LATEST);
+    }
+
+    /** A fixed ring, with a metadata log and the default leases. */
+    static MembershipChurn fixedRing(VersionPlan versions) {
+        return withoutRandomChanges(true, RingSettings.DEFAULT, MAX_DRIFT_PPM, versions);
+    }
+
+    private static MembershipChurn withoutRandomChanges(
+            boolean isRingFixed, RingSettings settings, int maxDriftPpm, VersionPlan versions) {
         return new MembershipChurn(
                 true,
-                false,
+                isRingFixed,
                 0,
                 0,
                 1,
                 settings.voters(),
                 settings.leaseNanos(),
                 maxDriftPpm,
-                false,
-                LogProtocol.PAXOS,
-                VersionPlan.LATEST);
-    }
-
-    /** A fixed ring, with a metadata log and the default leases. */
-    static MembershipChurn fixedRing(VersionPlan versions) {
-        RingSettings settings = RingSettings.DEFAULT;
-        return new MembershipChurn(
-                true,
-                true,
-                0,
-                0,
-                1,
-                settings.voters(),
-                settings.leaseNanos(),
-                MAX_DRIFT_PPM,
                 false,
                 LogProtocol.PAXOS,
                 versions);

@@ -291,22 +291,14 @@ public record Scenario(
                 shardCounts.add(random.nextInt(1, 3));
             }
         }
-        return new Scenario(
-                seed,
+        return copy(
                 Ring.initial(members, ring.partitioner().partitions()),
                 shardCounts,
                 keys,
-                clients,
-                requests,
-                thinkTimeNanos,
-                maxRequestsInFlight,
-                maxSiblings,
                 networkFaults,
                 nodeFailures,
-                latency,
                 repairConfig,
-                churn,
-                fault);
+                churn);
     }
 
     /** Returns a copy with other numbers of members and keys. */
@@ -316,60 +308,22 @@ public record Scenario(
 
     /** Returns a copy with this ring and these keys. Every other member has two shards. */
     Scenario with(Ring newRing, List<Key> newKeys) {
-        return new Scenario(
-                seed,
+        return copy(
                 newRing,
                 IntStream.range(0, newRing.members().size()).mapToObj(i -> 1 + i % 2).toList(),
                 newKeys,
-                clients,
-                requests,
-                thinkTimeNanos,
-                maxRequestsInFlight,
-                maxSiblings,
                 networkFaults,
                 nodeFailures,
-                latency,
                 repairConfig,
-                churn,
-                fault);
+                churn);
     }
 
     Scenario with(MembershipChurn newChurn) {
-        return new Scenario(
-                seed,
-                ring,
-                shards,
-                keys,
-                clients,
-                requests,
-                thinkTimeNanos,
-                maxRequestsInFlight,
-                maxSiblings,
-                networkFaults,
-                nodeFailures,
-                latency,
-                repairConfig,
-                newChurn,
-                fault);
+        return copy(ring, shards, keys, networkFaults, nodeFailures, repairConfig, newChurn);
     }
 
     Scenario with(RepairConfig newConfig) {
-        return new Scenario(
-                seed,
-                ring,
-                shards,
-                keys,
-                clients,
-                requests,
-                thinkTimeNanos,
-                maxRequestsInFlight,
-                maxSiblings,
-                networkFaults,
-                nodeFailures,
-                latency,
-                newConfig,
-                churn,
-                fault);
+        return copy(ring, shards, keys, networkFaults, nodeFailures, newConfig, churn);
     }
 
     /** Whether any initial member is outside the home region. */
@@ -379,21 +333,32 @@ public record Scenario(
 
     /** Returns a copy without network faults or node failures. */
     public Scenario withoutFailures() {
+        return copy(ring, shards, keys, NetworkFaults.NONE, NodeFailures.NONE, repairConfig, churn);
+    }
+
+    private Scenario copy(
+            Ring newRing,
+            List<Integer> newShards,
+            List<Key> newKeys,
+            NetworkFaults newFaults,
+            NodeFailures newFailures,
+            RepairConfig newConfig,
+            MembershipChurn newChurn) {
         return new Scenario(
                 seed,
-                ring,
-                shards,
-                keys,
+                newRing,
+                newShards,
+                newKeys,
                 clients,
                 requests,
                 thinkTimeNanos,
                 maxRequestsInFlight,
                 maxSiblings,
-                NetworkFaults.NONE,
-                NodeFailures.NONE,
+                newFaults,
+                newFailures,
                 latency,
-                repairConfig,
-                churn,
+                newConfig,
+                newChurn,
                 fault);
     }
 

@@ -4,6 +4,7 @@ import coterie.storage.Purge;
 import coterie.storage.RegisterDigester;
 import coterie.storage.ShardMap;
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /**
  * The storage configuration of a node. Everything except the number of shards may change between
@@ -94,99 +95,71 @@ public record StorageSettings(
     }
 
     public StorageSettings withDurability(Durability newDurability, Duration interval) {
-        return new StorageSettings(
-                shards,
-                newDurability,
-                interval,
-                reserveBytes,
-                initialMapBytes,
-                queue,
-                maxHintBytes,
-                memtableBytes,
-                maxPrunableEntries,
-                recordsPerLeaf,
-                registerDigester);
+        return with(copy -> {
+            copy.durability = newDurability;
+            copy.syncInterval = interval;
+        });
     }
 
     public StorageSettings withReserveBytes(long bytes) {
-        return with(bytes, initialMapBytes, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
+        return with(copy -> copy.reserveBytes = bytes);
     }
 
     public StorageSettings withInitialMapBytes(long bytes) {
-        return with(reserveBytes, bytes, queue, maxHintBytes, memtableBytes, maxPrunableEntries);
+        return with(copy -> copy.initialMapBytes = bytes);
     }
 
     public StorageSettings withQueue(int updates, long bytes) {
-        QueueBounds newQueue = new QueueBounds(updates, bytes);
-        return with(
-                reserveBytes,
-                initialMapBytes,
-                newQueue,
-                maxHintBytes,
-                memtableBytes,
-                maxPrunableEntries);
+        return with(copy -> copy.queue = new QueueBounds(updates, bytes));
     }
 
     public StorageSettings withMaxHintBytes(long bytes) {
-        return with(reserveBytes, initialMapBytes, queue, bytes, memtableBytes, maxPrunableEntries);
+        return with(copy -> copy.maxHintBytes = bytes);
     }
 
     public StorageSettings withMemtableBytes(long bytes) {
-        return with(reserveBytes, initialMapBytes, queue, maxHintBytes, bytes, maxPrunableEntries);
+        return with(copy -> copy.memtableBytes = bytes);
     }
 
     public StorageSettings withMaxPrunableEntries(int entries) {
-        return with(reserveBytes, initialMapBytes, queue, maxHintBytes, memtableBytes, entries);
+        return with(copy -> copy.maxPrunableEntries = entries);
     }
 
     public StorageSettings withRecordsPerLeaf(int records) {
-        return new StorageSettings(
-                shards,
-                durability,
-                syncInterval,
-                reserveBytes,
-                initialMapBytes,
-                queue,
-                maxHintBytes,
-                memtableBytes,
-                maxPrunableEntries,
-                records,
-                registerDigester);
+        return with(copy -> copy.recordsPerLeaf = records);
     }
 
     public StorageSettings withRegisterDigester(RegisterDigester digester) {
-        return new StorageSettings(
-                shards,
-                durability,
-                syncInterval,
-                reserveBytes,
-                initialMapBytes,
-                queue,
-                maxHintBytes,
-                memtableBytes,
-                maxPrunableEntries,
-                recordsPerLeaf,
-                digester);
+        return with(copy -> copy.registerDigester = digester);
     }
 
-    private StorageSettings with(
-            long newReserveBytes,
-            long newMapBytes,
-            QueueBounds newQueue,
-            long newHintBytes,
-            long newMemtableBytes,
-            int newMaxPrunableEntries) {
+    private StorageSettings with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new StorageSettings(
                 shards,
-                durability,
-                syncInterval,
-                newReserveBytes,
-                newMapBytes,
-                newQueue,
-                newHintBytes,
-                newMemtableBytes,
-                newMaxPrunableEntries,
-                recordsPerLeaf,
-                registerDigester);
+                copy.durability,
+                copy.syncInterval,
+                copy.reserveBytes,
+                copy.initialMapBytes,
+                copy.queue,
+                copy.maxHintBytes,
+                copy.memtableBytes,
+                copy.maxPrunableEntries,
+                copy.recordsPerLeaf,
+                copy.registerDigester);
+    }
+
+    private final class Copy {
+        Durability durability = durability();
+        Duration syncInterval = syncInterval();
+        long reserveBytes = reserveBytes();
+        long initialMapBytes = initialMapBytes();
+        QueueBounds queue = queue();
+        long maxHintBytes = maxHintBytes();
+        long memtableBytes = memtableBytes();
+        int maxPrunableEntries = maxPrunableEntries();
+        int recordsPerLeaf = recordsPerLeaf();
+        RegisterDigester registerDigester = registerDigester();
     }
 }
