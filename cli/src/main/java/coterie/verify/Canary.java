@@ -102,7 +102,10 @@ public final class Canary {
      */
     private final List<FeedCopy> feedCopies = new ArrayList<>();
 
-    /** Creates a canary that can also check the bucket's change feed and maps. */
+    /**
+     * @param bucket a bucket that keeps siblings
+     * @param withStrong whether strong keys are checked too; likewise the change feed and maps
+     */
     public Canary(
             Coterie client, String bucket, boolean withStrong, boolean withFeed, boolean withMaps) {
         this.client = client;

@@ -22,7 +22,6 @@ import java.util.random.RandomGenerator;
 final class Reachability implements GossipPort, GossipListener {
 
     private final Node node;
-
     private final ShardContext shard;
     private final Gossiper gossiper;
     private final Set<NodeId> unreachableMembers = new TreeSet<>();
@@ -33,7 +32,6 @@ final class Reachability implements GossipPort, GossipListener {
      */
     Reachability(Node node, Shard firstShard) {
         this.node = node;
-
         this.shard = firstShard.context();
         this.gossiper =
                 new Gossiper(

@@ -271,15 +271,10 @@ public final class Server {
     /**
      * Starts a node. It accepts requests once {@link #awaitReady} has returned.
      *
+     * @param network simulates the node's links from the beginning
      * @throws StartException if the node cannot start, for example because a port is in use
      */
-    public static Server start(NodeIdentity identity, Settings settings, HostContext host)
-            throws StartException {
-        return start(identity, settings, host, SimulatedNetwork.NONE);
-    }
-
-    /** Starts a node whose links are simulated from the beginning. */
-    static Server start(
+    public static Server start(
             NodeIdentity identity, Settings settings, HostContext host, SimulatedNetwork network)
             throws StartException {
         NodeIdentity resolvedIdentity = EphemeralPort.assign(identity);

@@ -9,6 +9,7 @@ import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.replication.transport.SimulatedNetwork;
 import coterie.server.HostContext;
 import coterie.server.Server;
 import java.io.IOException;
@@ -51,7 +52,12 @@ class AddressesTest {
                         error -> {
                             throw new IllegalStateException(error);
                         });
-        Server server = Server.start(NodeIdentity.from(sources), Settings.from(sources), host);
+        Server server =
+                Server.start(
+                        NodeIdentity.from(sources),
+                        Settings.from(sources),
+                        host,
+                        SimulatedNetwork.NONE);
         try {
             assertThat(server.awaitReady()).isTrue();
             for (String address :

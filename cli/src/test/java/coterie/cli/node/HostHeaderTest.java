@@ -8,6 +8,7 @@ import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.replication.transport.SimulatedNetwork;
 import coterie.server.HostContext;
 import coterie.server.Server;
 import java.net.InetAddress;
@@ -49,7 +50,12 @@ class HostHeaderTest {
                         error -> {
                             throw new IllegalStateException(error);
                         });
-        Server server = Server.start(NodeIdentity.from(sources), Settings.from(sources), host);
+        Server server =
+                Server.start(
+                        NodeIdentity.from(sources),
+                        Settings.from(sources),
+                        host,
+                        SimulatedNetwork.NONE);
         try {
             assertThat(server.awaitReady()).isTrue();
             assertThat(get(ports.getFirst(), "db.Example.:80")).startsWith("HTTP/1.1 200");

@@ -87,11 +87,6 @@ public record RangeRequest(
         return new KeyRange(bucket, partition, prefix, from, before, reverse);
     }
 
-    /** The request for the page that follows {@link RangeOutcome.Page#next}. */
-    public RangeRequest after(byte[] next) {
-        return new RangeRequest(keyRange().after(next), limit, maxBytes, n, r, kind, timeoutNanos);
-    }
-
     public RangeRequest withTimeout(long nanos) {
         return new RangeRequest(keyRange(), limit, maxBytes, n, r, kind, nanos);
     }

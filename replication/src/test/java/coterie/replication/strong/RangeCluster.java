@@ -258,7 +258,17 @@ final class RangeCluster {
                     page.next() == null
                             || (fault == RangeFault.STOPS_AT_EMPTY_PAGE
                                     && page.entries().isEmpty());
-            request = isLast ? null : request.after(page.next());
+            request =
+                    isLast
+                            ? null
+                            : new RangeRequest(
+                                    request.keyRange().after(page.next()),
+                                    request.limit(),
+                                    request.maxBytes(),
+                                    request.n(),
+                                    request.r(),
+                                    request.kind(),
+                                    request.timeoutNanos());
         }
         return values;
     }
