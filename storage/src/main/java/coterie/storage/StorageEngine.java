@@ -162,6 +162,28 @@ public interface StorageEngine {
         readTreeNode(ShardTable.RECORDS, query, listener);
     }
 
+    /**
+     * Tells whether the trees prove that no record of the partition has a replica count below
+     * {@code minReplicaCount}. The result is false if a tree is unavailable or not trusted.
+     */
+    default void provesMinReplicaCount(
+            PartitionId partition, int minReplicaCount, Consumer<Boolean> listener) {
+        TreeQuery filtered = TreeQuery.root(partition, minReplicaCount);
+        readTreeNode(
+                TreeQuery.root(partition, 1),
+                all ->
+                        readTreeNode(
+                                filtered, some -> listener.accept(areTrustedAndEqual(all, some))));
+    }
+
+    private static boolean areTrustedAndEqual(@Nullable TreeView first, @Nullable TreeView second) {
+        return first != null
+                && second != null
+                && first.trusted()
+                && second.trusted()
+                && first.digest().equals(second.digest());
+    }
+
     /** Reads digests of key ranges within collections, as of the last commit. */
     void readSegments(
             ShardTable table, SegmentQuery query, Consumer<SegmentQuery.@Nullable Result> listener);

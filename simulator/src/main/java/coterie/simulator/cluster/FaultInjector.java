@@ -4,21 +4,14 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.testkit.Network;
-import coterie.replication.transport.message.ConsensusMessage;
-import coterie.replication.transport.message.Gossip;
-import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
-import coterie.replication.transport.message.NodeMessage.ClockMessage;
-import coterie.replication.transport.message.NodeMessage.HealthMessage;
+import coterie.replication.transport.message.NodeMessage;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerReply.PartitionPage;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.PeerRequest.ListPartitions;
 import coterie.replication.transport.message.RepairReply;
-import coterie.replication.transport.message.RingReport;
-import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
-import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -249,18 +242,7 @@ final class FaultInjector {
             case WriteRequest.ReplicateDelta delta ->
                     redirectToFallback(to, delta.id(), delta.key());
             case PeerRequest.Read read -> redirectToFallback(to, read.id(), read.key());
-            case PeerRequest<?> _,
-                    PeerReply _,
-                    Gossip _,
-                    ConsensusMessage _,
-                    RingReport _,
-                    LeaseGrant _,
-                    ClockMessage _,
-                    HealthMessage _,
-                    PositionReport _,
-                    WitnessRequest _,
-                    WitnessReply _ ->
-                    to;
+            case PeerRequest<?> _, PeerReply _, NodeMessage _ -> to;
         };
     }
 

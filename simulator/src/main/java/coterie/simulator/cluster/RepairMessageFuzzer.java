@@ -1,19 +1,11 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.transport.message.ConsensusMessage;
-import coterie.replication.transport.message.Gossip;
-import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
-import coterie.replication.transport.message.NodeMessage.ClockMessage;
-import coterie.replication.transport.message.NodeMessage.HealthMessage;
+import coterie.replication.transport.message.NodeMessage;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RepairReply;
 import coterie.replication.transport.message.RepairRequest;
-import coterie.replication.transport.message.RingReport;
-import coterie.replication.transport.message.RollbackMessage.PositionReport;
-import coterie.replication.transport.message.RollbackMessage.WitnessReply;
-import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
@@ -58,18 +50,7 @@ final class RepairMessageFuzzer {
             case RepairReply.Versions versions -> invalidReply(versions);
             case RepairReply.Records page -> invalidReply(page);
             case RepairReply.Collected reply -> new RepairReply.Rehashed(reply.id(), reply.epoch());
-            case PeerRequest<?> _,
-                    PeerReply _,
-                    Gossip _,
-                    ConsensusMessage _,
-                    RingReport _,
-                    LeaseGrant _,
-                    ClockMessage _,
-                    HealthMessage _,
-                    PositionReport _,
-                    WitnessRequest _,
-                    WitnessReply _ ->
-                    message;
+            case PeerRequest<?> _, PeerReply _, NodeMessage _ -> message;
         };
     }
 

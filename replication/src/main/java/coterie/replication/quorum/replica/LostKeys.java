@@ -12,7 +12,6 @@ import coterie.storage.RecordLookup;
 import coterie.storage.ReplicatedRecord;
 import coterie.storage.Scan;
 import coterie.storage.UpdateOutcome;
-import coterie.storage.merkle.TreeQuery;
 import coterie.storage.version.Siblings;
 import java.util.Iterator;
 import java.util.List;
@@ -196,27 +195,18 @@ final class LostKeys {
     /** The old form has N = 1, so the trees rule it out for most partitions. */
     private void searchIfItHasSingleCopies(PartitionId partition) {
         shard.engine()
-                .readTreeNode(
-                        TreeQuery.root(partition, 1),
-                        all ->
-                                shard.engine()
-                                        .readTreeNode(
-                                                TreeQuery.root(partition, 2),
-                                                shared -> {
-                                                    if (all != null
-                                                            && shared != null
-                                                            && all.trusted()
-                                                            && shared.trusted()
-                                                            && all.digest()
-                                                                    .equals(shared.digest())) {
-                                                        unsearched.remove(partition);
-                                                        isScanning = false;
-                                                        shard.environment()
-                                                                .schedule(0, this::scanNext);
-                                                    } else {
-                                                        new Search(partition).start();
-                                                    }
-                                                }));
+                .provesMinReplicaCount(
+                        partition,
+                        2,
+                        hasNoSingleCopies -> {
+                            if (hasNoSingleCopies) {
+                                unsearched.remove(partition);
+                                isScanning = false;
+                                shard.environment().schedule(0, this::scanNext);
+                            } else {
+                                new Search(partition).start();
+                            }
+                        });
     }
 
     /** Lists or accepts a partition's lost keys, and clears its marker if none remains. */

@@ -12,7 +12,6 @@ import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.StoredRecord;
-import coterie.storage.merkle.TreeQuery;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -97,29 +96,16 @@ final class Handover {
         needsRescan = false;
         hasUnverifiedRecords = false;
         shard.engine()
-                .readTreeNode(
-                        TreeQuery.root(partition, 1),
-                        allRecords ->
-                                shard.engine()
-                                        .readTreeNode(
-                                                TreeQuery.root(partition, position + 1),
-                                                ownedRecords -> {
-                                                    boolean hasNoSurplus =
-                                                            allRecords != null
-                                                                    && ownedRecords != null
-                                                                    && allRecords.trusted()
-                                                                    && ownedRecords.trusted()
-                                                                    && allRecords
-                                                                            .digest()
-                                                                            .equals(
-                                                                                    ownedRecords
-                                                                                            .digest());
-                                                    if (hasNoSurplus) {
-                                                        listener.accept(true);
-                                                    } else {
-                                                        scan(listener);
-                                                    }
-                                                }));
+                .provesMinReplicaCount(
+                        partition,
+                        position + 1,
+                        hasNoSurplus -> {
+                            if (hasNoSurplus) {
+                                listener.accept(true);
+                            } else {
+                                scan(listener);
+                            }
+                        });
     }
 
     private boolean isEpochCurrent() {
