@@ -2,18 +2,12 @@ package coterie.simulator.cluster;
 
 import coterie.consensus.LogSlot;
 import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.transport.message.ConsensusMessage;
-import coterie.replication.transport.message.Gossip;
 import coterie.replication.transport.message.LeaseGrant;
 import coterie.replication.transport.message.Message;
-import coterie.replication.transport.message.NodeMessage.ClockMessage;
-import coterie.replication.transport.message.NodeMessage.HealthMessage;
+import coterie.replication.transport.message.NodeMessage;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
 import coterie.replication.transport.message.RingReport;
-import coterie.replication.transport.message.RollbackMessage.PositionReport;
-import coterie.replication.transport.message.RollbackMessage.WitnessReply;
-import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.replication.transport.message.TransferStatus;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Epoch;
@@ -75,18 +69,7 @@ final class RingFaultInjector {
                 fakeReply(to, new PeerReply.Stored(replicate.id(), replicate.epoch()));
                 yield null;
             }
-            case RingReport _,
-                    LeaseGrant _,
-                    ClockMessage _,
-                    HealthMessage _,
-                    PositionReport _,
-                    WitnessRequest _,
-                    WitnessReply _,
-                    PeerRequest<?> _,
-                    PeerReply _,
-                    Gossip _,
-                    ConsensusMessage _ ->
-                    message;
+            case PeerRequest<?> _, PeerReply _, NodeMessage _ -> message;
         };
     }
 
