@@ -1,6 +1,5 @@
 package coterie.benchmarks.components;
 
-import coterie.benchmarks.harness.ForkFlags;
 import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.shard.PeerListener;
 import coterie.replication.transport.PeerSettings;
@@ -38,36 +37,18 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures a request and its 1 KiB reply between two nodes in this process. It covers only the real
  * peer transport: codec, framing and loopback sockets.
  */
 @State(Scope.Benchmark)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.MICROSECONDS)
-@Warmup(iterations = 2, time = 1)
-@Measurement(iterations = 3, time = 1)
-@Fork(
-        value = 1,
-        jvmArgsPrepend = {
-            ForkFlags.OPEN_NIO,
-            ForkFlags.EXPORT_NIO,
-            ForkFlags.NATIVE,
-            ForkFlags.UNSAFE
-        })
-public class FrameRoundTripBenchmark {
+public class FrameRoundTripBenchmark extends IoBenchmark {
     static {
         // Suppress the log messages about closed connections at the end of the benchmark.
         Logging.setLevel("warn");

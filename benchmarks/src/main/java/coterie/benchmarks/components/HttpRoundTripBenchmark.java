@@ -19,14 +19,9 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
@@ -40,10 +35,7 @@ import org.openjdk.jmh.annotations.Warmup;
  * routing and the hop to the shard's event loop.
  */
 @State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 3, time = 1)
-@Measurement(iterations = 3, time = 1)
 @Fork(
         value = 1,
         jvmArgsPrepend = {
@@ -53,7 +45,7 @@ import org.openjdk.jmh.annotations.Warmup;
             ForkFlags.UNSAFE,
             ForkFlags.NO_BASE64_INTRINSICS
         })
-public class HttpRoundTripBenchmark {
+public class HttpRoundTripBenchmark extends IoBenchmark {
     static {
         // Suppress the log messages about closed connections at the end of the benchmark.
         Logging.setLevel("warn");

@@ -1,40 +1,20 @@
 package coterie.benchmarks.components;
 
-import coterie.benchmarks.harness.ForkFlags;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures 1 KiB writes to a shard, with keys from all over the store. Writes are issued in
  * concurrent groups, and each group waits for the previous one.
  */
 @State(Scope.Thread)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.MICROSECONDS)
-@Warmup(iterations = 2, time = 1)
-@Measurement(iterations = 3, time = 1)
-@Fork(
-        value = 1,
-        jvmArgsPrepend = {
-            ForkFlags.OPEN_NIO,
-            ForkFlags.EXPORT_NIO,
-            ForkFlags.NATIVE,
-            ForkFlags.UNSAFE
-        })
-public class ShardWriteBenchmark {
+public class ShardWriteBenchmark extends IoBenchmark {
     /** The number of concurrent writes in a group. */
     @Param({"1", "8", "32", "128", "512"})
     public int together;
