@@ -10,6 +10,7 @@ import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.membership.paxos.PaxosLog;
 import coterie.replication.migration.StoredMetadata;
 import coterie.ring.ClusterId;
+import coterie.server.migration.OldManifests;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.core.ShardCopy;
 import coterie.storage.lmdb.DirectorySnapshot;
@@ -80,17 +81,12 @@ public record BackupFile(
             boolean mayVote,
             long purgeTimeMillis) {
 
-        /** Supplies the fields that older versions did not write. */
         static Manifest parse(byte[] json) throws IOException {
             ObjectNode fields =
-                    JSON.createObjectNode()
-                            .put("pause", "")
-                            .put("clusterMillis", 0)
-                            .put("mayVote", true);
-            if (JSON.readTree(json) instanceof ObjectNode stored) {
-                fields.put("purgeTimeMillis", stored.path("takenAtMillis").asLong());
-                fields.setAll(stored);
-            }
+                    JSON.readTree(json) instanceof ObjectNode stored
+                            ? stored
+                            : JSON.createObjectNode();
+            OldManifests.addMissingFields(fields);
             return JSON.treeToValue(fields, Manifest.class);
         }
     }

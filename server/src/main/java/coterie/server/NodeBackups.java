@@ -17,6 +17,7 @@ import coterie.ring.Key;
 import coterie.ring.Membership;
 import coterie.ring.Ring;
 import coterie.ring.Target;
+import coterie.server.migration.LegacyPurgeTimes;
 import coterie.storage.lmdb.DirectorySnapshot;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,6 +2,7 @@ package coterie.server;
 
 import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.rollback.RunHistory;
+import coterie.server.migration.LegacyPurgeTimes;
 import coterie.storage.Mailbox;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.lmdb.DurableFile;

@@ -26,6 +26,7 @@ import coterie.replication.transport.SimulatedNetwork;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.server.dynamodb.DynamoEndpoint;
+import coterie.server.migration.LegacyPurgeTimes;
 import coterie.server.timeline.Timeline;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;

@@ -1,6 +1,7 @@
 package coterie.server;
 
 import coterie.replication.membership.metadata.DirectoryId;
+import coterie.server.migration.LegacyPurgeTimes;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.Compactor;

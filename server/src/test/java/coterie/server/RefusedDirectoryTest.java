@@ -13,6 +13,7 @@ import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.rollback.RunHistory;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
+import coterie.server.migration.LegacyPurgeTimes;
 import coterie.storage.lmdb.DurableFile;
 import coterie.storage.lmdb.LockedDirectory;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package coterie.server;
+package coterie.server.migration;
 
 import coterie.replication.rollback.RunHistory;
 import coterie.storage.lmdb.DurableFile;
@@ -12,18 +12,18 @@ import java.nio.ByteBuffer;
  * @param lastPurgeMillis an upper bound on the wall time of their last purge, or 0
  * @param storedUpToMillis an upper bound on when they stored the purged tombstones, or 0
  */
-record LegacyPurgeTimes(long lastPurgeMillis, long storedUpToMillis) {
+public record LegacyPurgeTimes(long lastPurgeMillis, long storedUpToMillis) {
 
     private static final LegacyPurgeTimes NONE = new LegacyPurgeTimes(0, 0);
 
     /** Whether it was written after the directory's first known start, and so by a real purge. */
-    boolean isRealPurge(RunHistory history) {
+    public boolean isRealPurge(RunHistory history) {
         long firstStartMillis =
                 history.localRuns().isEmpty() ? 0 : history.localRuns().getFirst().runOrder();
         return firstStartMillis > 0 && lastPurgeMillis > firstStartMillis;
     }
 
-    static LegacyPurgeTimes read(DurableFile file) {
+    public static LegacyPurgeTimes read(DurableFile file) {
         try {
             if (file.read() instanceof DurableFile.Intact content
                     && content.bytes().length >= 2 * Long.BYTES) {

@@ -1,0 +1,19 @@
+package coterie.server.migration;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+
+/** Reads the manifests of the backups that older releases wrote. */
+public final class OldManifests {
+    private OldManifests() {}
+
+    /** Adds the fields that older releases did not write. */
+    public static void addMissingFields(ObjectNode stored) {
+        stored.objectNode()
+                .put("pause", "")
+                .put("clusterMillis", 0)
+                .put("mayVote", true)
+                .put("purgeTimeMillis", stored.path("takenAtMillis").asLong())
+                .properties()
+                .forEach(field -> stored.putIfAbsent(field.getKey(), field.getValue()));
+    }
+}
