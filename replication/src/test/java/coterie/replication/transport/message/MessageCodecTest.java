@@ -239,6 +239,19 @@ class MessageCodecTest {
     }
 
     @Test
+    void ignoresTheLoadThatRelease09Reports() throws Exception {
+        String header = "0000000000000100" + "0000000000000002";
+        assertThat(decodeKnown(HexFormat.of().parseHex("05" + header + "ff" + "00")))
+                .isEqualTo(new Gossip.Ping(0x100, new Epoch(2), List.of()));
+        assertThat(
+                        decodeKnown(
+                                HexFormat.of()
+                                        .parseHex(
+                                                "85" + header + "ff" + "0000000000000009" + "00")))
+                .isEqualTo(new Gossip.Pong(0x100, new Epoch(2), 9, List.of()));
+    }
+
+    @Test
     void decodesUnknownMemberStateAsSuspect() throws Exception {
         byte[] bytes =
                 HexFormat.of()
