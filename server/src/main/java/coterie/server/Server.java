@@ -341,10 +341,7 @@ public final class Server {
         }
         LifecycleSteps.await(
                 transport.start(
-                        removalWatcher,
-                        stores::incarnations,
-                        () -> node.topology().epoch(),
-                        node.memory().messages()),
+                        removalWatcher, () -> node.topology().epoch(), node.memory().messages()),
                 "cannot listen for peers at " + identity.peer());
         node.start();
         transport.loops().stream()

@@ -67,10 +67,6 @@ final class ShardStores implements NodeStatus {
         return IntStream.range(0, engines.size()).mapToObj(storage::recovery).toList();
     }
 
-    List<Long> incarnations() {
-        return engines.stream().map(StorageEngine::incarnation).toList();
-    }
-
     @Override
     public String version() {
         return version;

@@ -97,14 +97,12 @@ public class FrameRoundTripBenchmark extends IoBenchmark {
         await(
                 sender.start(
                         new SenderListener(),
-                        () -> List.of(1L),
                         () -> Epoch.FIRST,
                         new Quota("message bytes", Long.MAX_VALUE)));
         ShardLoop responderLoop = responder.shards().getFirst();
         await(
                 responder.start(
                         new ResponderListener(responderLoop),
-                        () -> List.of(2L),
                         () -> Epoch.FIRST,
                         new Quota("message bytes", Long.MAX_VALUE)));
         if (!connected.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {

@@ -6,7 +6,6 @@ import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param node the sender's name
  * @param loopIndex the index of the sending event loop, from 0
  * @param loopCount the number of the sender's shards
- * @param incarnations the incarnation of each storage shard, in shard order
  * @param epoch the sender's ring epoch
  * @param peerAddress its address for peers
  * @param httpAddress its address for clients
@@ -34,7 +32,6 @@ record Greeting(
         NodeId node,
         int loopIndex,
         int loopCount,
-        List<Long> incarnations,
         Epoch epoch,
         HostPort peerAddress,
         HostPort httpAddress,
@@ -58,9 +55,7 @@ record Greeting(
     /** The feature bits of this build. */
     static final long FEATURES = 0b1111_0111_1011;
 
-    Greeting {
-        incarnations = List.copyOf(incarnations);
-    }
+    Greeting {}
 
     /** The newest version that the node's release supports. */
     ClusterVersion supportedVersion() {

@@ -6,7 +6,6 @@ import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
-import coterie.storage.ShardMap;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -34,19 +33,12 @@ final class Handshake {
     private final PeerSettings settings;
     private final Peers peers;
     private final int loopCount;
-    private final Supplier<List<Long>> incarnations;
     private final Supplier<Epoch> epoch;
 
-    Handshake(
-            PeerSettings settings,
-            Peers peers,
-            int loopCount,
-            Supplier<List<Long>> incarnations,
-            Supplier<Epoch> epoch) {
+    Handshake(PeerSettings settings, Peers peers, int loopCount, Supplier<Epoch> epoch) {
         this.settings = settings;
         this.peers = peers;
         this.loopCount = loopCount;
-        this.incarnations = incarnations;
         this.epoch = epoch;
     }
 
@@ -83,9 +75,7 @@ final class Handshake {
         out.text(settings.self().value());
         out.u8(loopIndex);
         out.u16(loopCount);
-        List<Long> shardIncarnations = incarnations.get();
-        out.varint(shardIncarnations.size());
-        shardIncarnations.forEach(out::u64);
+        out.varint(0); // no incarnations
         out.u64(epoch.get().value());
         out.text(settings.advertised().toString());
         out.text(settings.httpAdvertised().toString());
@@ -350,7 +340,7 @@ final class Handshake {
             NodeId node = new NodeId(in.text());
             int loopIndex = in.u8();
             int loopCount = in.u16();
-            List<Long> shardIncarnations = readIncarnations(in);
+            skipIncarnations(in);
             Epoch epoch = new Epoch(in.u64());
             HostPort peerAddress = HostPort.parse(in.text());
             HostPort httpAddress = HostPort.parse(in.text());
@@ -378,7 +368,6 @@ final class Handshake {
                             node,
                             loopIndex,
                             loopCount,
-                            shardIncarnations,
                             epoch,
                             peerAddress,
                             httpAddress,
@@ -400,15 +389,10 @@ final class Handshake {
         return clusterId.isEmpty() ? null : new ClusterId(clusterId);
     }
 
-    private static List<Long> readIncarnations(Input in) throws MalformedException {
-        int count = in.count(Long.BYTES);
-        if (count > ShardMap.MAX_SHARDS) {
-            throw new MalformedException("too many shards: " + count);
+    /** Skips the incarnations of the sender's shards, which 0.9 sends but no release uses. */
+    private static void skipIncarnations(Input in) throws MalformedException {
+        for (int count = in.count(Long.BYTES); count > 0; count--) {
+            long _ = in.u64();
         }
-        List<Long> shardIncarnations = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            shardIncarnations.add(in.u64());
-        }
-        return shardIncarnations;
     }
 }

@@ -216,7 +216,6 @@ final class Peer {
                 state == ConnectionState.CONNECTED,
                 state != ConnectionState.UNTRIED,
                 greeting == null ? null : greeting.httpAddress(),
-                greeting == null ? List.of() : greeting.incarnations(),
                 greeting != null && greeting.supportedVersion() == ClusterVersion.LATEST,
                 greeting != null && greeting.has(Greeting.UPGRADE_HOLD_BIT),
                 greeting != null && greeting.has(Greeting.NEW_MEMBER_BIT),

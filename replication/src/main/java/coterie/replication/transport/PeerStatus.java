@@ -2,7 +2,6 @@ package coterie.replication.transport;
 
 import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.NodeId;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param connectionAttempted whether a connection attempt has ended, successfully or not; a
  *     starting node waits for this
  * @param httpAddress its announced address for clients, null until its first handshake
- * @param incarnations the incarnations of its storage shards at its last handshake, empty until its
- *     first handshake
  * @param runsLatestVersion whether it ran this release at its last handshake
  * @param holdsUpgrade whether it had set {@code upgrade.hold} then
  * @param isNew see {@link PeerSettings#isNew}
@@ -29,7 +26,6 @@ public record PeerStatus(
         boolean connected,
         boolean connectionAttempted,
         @Nullable HostPort httpAddress,
-        List<Long> incarnations,
         boolean runsLatestVersion,
         boolean holdsUpgrade,
         boolean isNew,

@@ -123,18 +123,13 @@ public final class PeerTransport {
      *
      * @param listener receives messages and connection events on any of the loops, and must not
      *     block
-     * @param incarnations supplies the storage shards' current incarnations for each handshake
      * @param epoch supplies the node's ring epoch; called from any thread
      * @param memory counts the messages that are queued or being received
      * @return the bound port, or a failure if binding fails
      */
-    public Future<Integer> start(
-            PeerListener listener,
-            Supplier<List<Long>> incarnations,
-            Supplier<Epoch> epoch,
-            Quota memory) {
+    public Future<Integer> start(PeerListener listener, Supplier<Epoch> epoch, Quota memory) {
         peers.setListener(listener);
-        Handshake handshake = new Handshake(settings, peers, shards.size(), incarnations, epoch);
+        Handshake handshake = new Handshake(settings, peers, shards.size(), epoch);
         TransportContext context =
                 new TransportContext(
                         settings.limits(),

@@ -34,11 +34,7 @@ class HandshakeFuzzTest {
                         Map.of(TransportFixture.N1, address, TransportFixture.N2, address),
                         TransportFixture.LIMITS);
         return new Handshake(
-                settings,
-                new Peers(settings, new TransportCounters()),
-                1,
-                () -> List.of(7L),
-                () -> Epoch.FIRST);
+                settings, new Peers(settings, new TransportCounters()), 1, () -> Epoch.FIRST);
     }
 
     @Test

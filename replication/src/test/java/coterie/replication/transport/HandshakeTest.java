@@ -15,6 +15,7 @@ import coterie.ring.NodeId;
 import coterie.ring.await.Await;
 import coterie.storage.binary.MalformedException;
 import io.vertx.core.buffer.Buffer;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -64,11 +65,10 @@ class HandshakeTest {
                         TransportFixture.LIMITS);
         Peers peers = new Peers(settings, new TransportCounters());
         peers.setDirectories(new DirectoryId(5, true), MemberDirectories.NONE);
-        Handshake handshake =
-                new Handshake(settings, peers, 1, () -> List.of(7L), () -> new Epoch(3));
+        Handshake handshake = new Handshake(settings, peers, 1, () -> new Epoch(3));
         assertThat(HexFormat.of().formatHex(handshake.hello(0).getBytes()))
                 .isEqualTo(
-                        "00000059"
+                        "00000051"
                                 + "436f7465"
                                 + "01"
                                 + "0001"
@@ -79,8 +79,7 @@ class HandshakeTest {
                                 + "6e31"
                                 + "00"
                                 + "0001"
-                                + "01"
-                                + "0000000000000007"
+                                + "00"
                                 + "0000000000000003"
                                 + "03"
                                 + "683a31"
@@ -117,7 +116,6 @@ class HandshakeTest {
                                                     N2,
                                                     0,
                                                     1,
-                                                    List.of(1L),
                                                     Epoch.FIRST,
                                                     fixture.address(N2),
                                                     new HostPort("127.0.0.1", 8000),
@@ -129,6 +127,25 @@ class HandshakeTest {
                                                     Map.of(),
                                                     null));
                         });
+    }
+
+    @Test
+    void incarnationsInTheHelloOfRelease09AreSkipped() throws Exception {
+        byte[] hello = helloOf(fixture.settings(N2));
+        int countOffset = 32;
+        assertThat(hello[countOffset]).isZero();
+        byte[] oldHello =
+                ByteBuffer.allocate(hello.length + 2 * Long.BYTES)
+                        .put(hello, 0, countOffset)
+                        .put((byte) 2)
+                        .putLong(7)
+                        .putLong(8)
+                        .put(hello, countOffset + 1, hello.length - countOffset - 1)
+                        .array();
+
+        assertThat(readHelloAtN1(oldHello))
+                .isInstanceOf(Handshake.Accepted.class)
+                .isEqualTo(readHelloAtN1(hello));
     }
 
     @Test
@@ -220,7 +237,7 @@ class HandshakeTest {
     }
 
     private static Handshake handshake(PeerSettings settings, Peers peers) {
-        return new Handshake(settings, peers, 1, () -> List.of(1L), () -> Epoch.FIRST);
+        return new Handshake(settings, peers, 1, () -> Epoch.FIRST);
     }
 
     /** Both clusters were bootstrapped with the same node names. */

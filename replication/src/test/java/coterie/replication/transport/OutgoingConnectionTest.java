@@ -8,7 +8,6 @@ import coterie.ring.await.Await;
 import coterie.storage.memory.Quota;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class OutgoingConnectionTest {
@@ -25,7 +24,7 @@ class OutgoingConnectionTest {
             PeerSettings settings = fixture.settings(TransportFixture.N1);
             TransportCounters counters = new TransportCounters();
             Peers peers = new Peers(settings, counters);
-            Handshake handshake = new Handshake(settings, peers, 1, List::of, () -> Epoch.FIRST);
+            Handshake handshake = new Handshake(settings, peers, 1, () -> Epoch.FIRST);
             TransportContext context =
                     new TransportContext(
                             settings.limits(),

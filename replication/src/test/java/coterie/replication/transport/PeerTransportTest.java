@@ -101,7 +101,6 @@ class PeerTransportTest {
                 .extracting(PeerStatus::runsLatestVersion)
                 .containsExactly(true, false);
         assertThat(n1.peers().getFirst().httpAddress()).isEqualTo(new HostPort("127.0.0.1", 8000));
-        assertThat(n1.peers().getFirst().incarnations()).containsExactly(7L, 8L);
 
         n2.abort();
         assertThat(listener1.nextConnectionEvent()).isEqualTo("disconnected n2");

@@ -42,7 +42,6 @@ class PeersTest {
                     N2,
                     0,
                     1,
-                    List.of(),
                     Epoch.FIRST,
                     new HostPort("h", 2),
                     new HostPort("h", 8),

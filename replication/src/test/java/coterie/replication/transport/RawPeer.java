@@ -14,7 +14,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
-import java.util.List;
 
 /** A blocking socket with which tests send valid or invalid frames of the peer protocol. */
 final class RawPeer implements AutoCloseable {
@@ -42,11 +41,7 @@ final class RawPeer implements AutoCloseable {
     /** The handshake of a node with these settings. */
     static Handshake handshake(PeerSettings settings) {
         return new Handshake(
-                settings,
-                new Peers(settings, new TransportCounters()),
-                1,
-                () -> List.of(1L),
-                () -> Epoch.FIRST);
+                settings, new Peers(settings, new TransportCounters()), 1, () -> Epoch.FIRST);
     }
 
     /** Sends the hello of a node with these settings, and reads the response. */

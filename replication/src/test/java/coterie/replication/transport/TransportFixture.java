@@ -96,12 +96,7 @@ final class TransportFixture implements AutoCloseable {
     }
 
     void start(PeerTransport transport, PeerListener listener) {
-        await(
-                transport.start(
-                        listener,
-                        () -> List.of(7L, 8L),
-                        () -> Epoch.FIRST,
-                        new Quota("bytes", Long.MAX_VALUE)));
+        await(transport.start(listener, () -> Epoch.FIRST, new Quota("bytes", Long.MAX_VALUE)));
     }
 
     @Override
