@@ -97,14 +97,16 @@ final class Readiness {
         }
         List<NodeId> witnesses = node.membersAwaitedForRollbackCheck();
         if (!witnesses.isEmpty()) {
-            return ("the cluster cannot migrate, because this data directory is a copy, which does not vote"
-                            + " until %s have confirmed it. Start them, or run 'coterie trust %s' if the copy is current")
+            return ("the cluster cannot migrate, because this data directory is a copy,"
+                            + " which does not vote until %s have confirmed it. Start them, or run"
+                            + " 'coterie trust %s' if the copy is current")
                     .formatted(witnesses, node.self());
         }
         List<NodeId> absent = absentMembers();
         return ("the cluster's version is %s, and this release serves only from %s on."
                         + " Start all members with this release%s. With upgrade.hold, then run"
-                        + " 'coterie upgrade --finalize'. Until then, the old release can still use the data directories")
+                        + " 'coterie upgrade --finalize'. Until then, the old release can"
+                        + " still use the data directories")
                 .formatted(
                         node.metadata().version().label(),
                         ClusterVersion.PREVIOUS.label(),

@@ -3,7 +3,6 @@ package coterie.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.admin.BackupSource.RestoreConstraints;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -21,16 +20,9 @@ class RestoreTest {
                     only an older release's guess is late, 200, 200,    0, false
                     the backup has the purged tombstones,  200,  99,  999, false
                     it may lack one,                       200, 100, 1000, true
-                    an older member purged before it,       99,  99,     , false
-                    an older member purged what it has,    200,  49,     , false
-                    an older member may have purged more,  100,  50,     , true
                     """)
     void backupIsOutdatedOnlyByALaterPurge(
-            String situation,
-            long purgedAt,
-            long storedUpTo,
-            @Nullable Long watermark,
-            boolean isOutdated) {
+            String situation, long purgedAt, long storedUpTo, long watermark, boolean isOutdated) {
         RestoreConstraints member =
                 new RestoreConstraints("id", "ring", false, purgedAt, storedUpTo, watermark, 0);
 

@@ -24,7 +24,7 @@ public enum DefaultQuorum {
                 !upgrade.has("becomingStrict")
                         && !upgrade.path("nodeVersion")
                                 .asText()
-                                .equals(ClusterVersion.V0_9.label()));
+                                .equals(ClusterVersion.PREVIOUS.label()));
     }
 
     public BucketProperties properties() {
