@@ -45,7 +45,7 @@ class ExportClusterIdTest {
                 exchange -> {
                     byte[] body =
                             ("{'id':'%s','cluster':'%s','members':[{'id':'n2','http':'%s',"
-                                            + "'state':'up','reachable':true}],"
+                                            + "'state':'up','reachable':true,'region':'home'}],"
                                             + "'ordinary':[],'strong':[],'configured':[]}")
                                     .formatted(
                                             member.isEmpty() ? "n2" : "n1",
