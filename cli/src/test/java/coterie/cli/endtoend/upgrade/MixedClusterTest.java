@@ -127,8 +127,11 @@ class MixedClusterTest {
             cluster.awaitNotReady(0, "n3 runs a release before 0.9");
 
             for (int node : List.of(0, 1)) {
-                relaunch(cluster, node, oldClassPath);
+                cluster.kill(node);
+                cluster.setClassPath(node, oldClassPath);
             }
+            cluster.start(0);
+            cluster.start(1);
             awaitSafe(cluster);
             writeThroughAll(cluster, "rolled back", 0, 1, 2);
 
