@@ -1,8 +1,11 @@
 package coterie.storage.version;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdDecompressCtx;
 import com.github.luben.zstd.ZstdException;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.memory.ContextPool;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -40,6 +43,13 @@ public final class CompressedBlock {
     /** A sample of random bytes has 101 ± 4 distinct ones, and a sample of text fewer than 80. */
     private static final int MAX_DISTINCT_BYTES = 86;
 
+    /** Creating a context takes longer than compressing a small value. */
+    private static final ContextPool<ZstdCompressCtx> COMPRESSORS =
+            new ContextPool<>(() -> new ZstdCompressCtx().setLevel(LEVEL), ZstdCompressCtx::close);
+
+    private static final ContextPool<ZstdDecompressCtx> DECOMPRESSORS =
+            new ContextPool<>(ZstdDecompressCtx::new, ZstdDecompressCtx::close);
+
     private CompressedBlock() {}
 
     /** A block has changed since it was compressed, possibly before its row was checksummed. */
@@ -59,12 +69,14 @@ public final class CompressedBlock {
         }
         int capacity = (int) Zstd.compressBound(length);
         byte[] buffer = new byte[HEADER_BYTES + capacity];
-        long frameBytes =
-                Zstd.compressByteArray(buffer, HEADER_BYTES, capacity, value, 0, length, LEVEL);
+        int frameBytes =
+                COMPRESSORS.run(context ->
+                        context.compressByteArray(
+                                buffer, HEADER_BYTES, capacity, value, 0, length));
         if (HEADER_BYTES + frameBytes > length - length / 8) {
             return null;
         }
-        byte[] block = Arrays.copyOf(buffer, HEADER_BYTES + (int) frameBytes);
+        byte[] block = Arrays.copyOf(buffer, HEADER_BYTES + frameBytes);
         ByteBuffer header = ByteBuffer.wrap(block);
         header.putInt(LENGTH_OFFSET, length).putInt(VALUE_CHECKSUM_OFFSET, checksum(value, 0));
         header.putInt(0, checksum(block, LENGTH_OFFSET));
@@ -109,14 +121,11 @@ public final class CompressedBlock {
     static byte[] decompress(byte[] block) {
         byte[] value = new byte[valueBytes(block)];
         try {
-            long length =
-                    Zstd.decompressByteArray(
-                            value,
-                            0,
-                            value.length,
-                            block,
-                            HEADER_BYTES,
-                            block.length - HEADER_BYTES);
+            int frameBytes = block.length - HEADER_BYTES;
+            int length =
+                    DECOMPRESSORS.run(context ->
+                            context.decompressByteArray(
+                                    value, 0, value.length, block, HEADER_BYTES, frameBytes));
             if (length != value.length || checksum(value, 0) != valueChecksum(block)) {
                 throw new IllegalStateException("a verified block decompresses to another value");
             }
