@@ -61,6 +61,12 @@ public record MapView(
     }
 
     private static int compareCodePoints(String first, String second) {
+        // The much faster order of UTF-16 differs only in that it puts surrogate pairs too early.
+        int order = first.compareTo(second);
+        String earlier = order < 0 ? first : second;
+        if (earlier.codePointCount(0, earlier.length()) == earlier.length()) {
+            return order;
+        }
         for (int i = 0; i < Math.min(first.length(), second.length()); i++) {
             if (first.charAt(i) != second.charAt(i)) {
                 return Integer.compare(first.codePointAt(i), second.codePointAt(i));
