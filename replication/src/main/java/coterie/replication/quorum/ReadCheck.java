@@ -18,6 +18,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Target;
+import coterie.storage.ReplicatedRecord;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
@@ -55,6 +56,10 @@ final class ReadCheck extends Operation<Void> {
     private final Map<NodeId, @Nullable Siblings> hints = new TreeMap<>();
 
     private final Set<NodeId> awaited = new TreeSet<>();
+
+    /** The record of the first reply, which nodes with the same record need not send. */
+    private @Nullable ReplicatedRecord firstRecord;
+
     private long recordBytes;
     private boolean holdsWindow;
 
@@ -103,7 +108,14 @@ final class ReadCheck extends Operation<Void> {
             LongFunction<PeerRequest.Read> read =
                     id ->
                             new PeerRequest.Read(
-                                    id, epoch, request.key(), n, r, hints.containsKey(node));
+                                    id,
+                                    epoch,
+                                    request.key(),
+                                    n,
+                                    r,
+                                    hints.containsKey(node),
+                                    ReadReplies.digestIfLarge(request.key(), firstRecord),
+                                    false);
             if (node.equals(shard().self())) {
                 replica.read(read.apply(0), reply -> onReply(node, reply));
             } else if (canAsk(node)) {
@@ -149,9 +161,12 @@ final class ReadCheck extends Operation<Void> {
         if (hasEnded()) {
             return;
         }
+        ReplicatedRecord record = reply.matchesDigest() ? firstRecord : reply.record();
+        firstRecord = firstRecord == null ? record : firstRecord;
         boolean isFallback = hints.containsKey(from);
-        if (isFallback || (reply.verified() && !reply.isLost() && !reply.isUndecided())) {
-            (isFallback ? hints : records).put(from, reply.record().siblings());
+        if (record != null
+                && (isFallback || (reply.verified() && !reply.isLost() && !reply.isUndecided()))) {
+            (isFallback ? hints : records).put(from, record.siblings());
             recordBytes += reply.record().siblings().heapBytes();
             reserveMemory(recordBytes);
         }
@@ -163,6 +178,7 @@ final class ReadCheck extends Operation<Void> {
     }
 
     private void forgetReplies() {
+        firstRecord = null;
         records.clear();
         hints.replaceAll((_, _) -> null);
         endWithoutResult();

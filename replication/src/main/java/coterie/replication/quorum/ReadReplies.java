@@ -84,10 +84,13 @@ final class ReadReplies {
      * not send it. Returns null if there is no reply yet, or the record is small.
      */
     @Nullable VersionDigest knownDigest(Key key) {
-        return firstRecord == null
-                        || firstRecord.siblings().sizeBytes() < MIN_RECORD_BYTES_FOR_DIGEST
+        return digestIfLarge(key, firstRecord);
+    }
+
+    static @Nullable VersionDigest digestIfLarge(Key key, @Nullable ReplicatedRecord record) {
+        return record == null || record.siblings().sizeBytes() < MIN_RECORD_BYTES_FOR_DIGEST
                 ? null
-                : firstRecord.digest(key);
+                : record.digest(key);
     }
 
     boolean isEmpty() {

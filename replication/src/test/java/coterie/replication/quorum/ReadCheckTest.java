@@ -16,6 +16,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
 import coterie.replication.testkit.ScriptedCluster;
 import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.RepairRequest;
 import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
@@ -119,6 +120,27 @@ class ReadCheckTest {
                             .containsExactly(30L, 10L, 0L);
                     assertThat(count.missedMillis()).isEqualTo(10);
                 });
+    }
+
+    @Test
+    void primariesThatAgreeSendOnlyDigestsAndTheOthersTheirRecords() {
+        List<Boolean> matches = new ArrayList<>();
+        write("v".repeat(ReadReplies.MIN_RECORD_BYTES_FOR_DIGEST));
+        cluster.setMessageFilter((to, message) ->
+                message instanceof PeerReply.ReadReply reply
+                        ? matches.add(reply.matchesDigest())
+                        : !(to.value().equals("n3") && message instanceof WriteRequest.Replicate));
+        var _ = read(get(1, Quorum.Kind.SLOPPY));
+        assertThat(counts())
+                .map(count -> List.of(count.stale(), count.unknown()))
+                .containsExactly(List.of(0L, 0L));
+        assertThat(matches).containsExactly(true, true);
+
+        matches.clear();
+        write("w".repeat(ReadReplies.MIN_RECORD_BYTES_FOR_DIGEST));
+        var _ = read(get(1, Quorum.Kind.SLOPPY));
+        assertThat(counts().getFirst().stale()).isEqualTo(1);
+        assertThat(matches).containsExactly(false, false);
     }
 
     @Test
