@@ -199,6 +199,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
                         budget,
                         partitionsOf(shardIndex),
                         shardIndex);
+        dependencies.engine().setMapCacheQuota(memory.decodedMaps().newPart(shardMap.shards()));
         return new Shard(dependencies, context, partitionsOf(shardIndex), shardMap.shards());
     }
 

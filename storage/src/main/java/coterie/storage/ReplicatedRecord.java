@@ -42,17 +42,17 @@ public record ReplicatedRecord(Siblings siblings, int replicaCount) {
                             + content.contentType().hashCode(),
                     Integer.toUnsignedLong(content.checksum()));
         }
+        if (siblings.values() instanceof PackedEntries packed) {
+            PackedEntries.ValueChecksum checksum = packed.valueChecksum();
+            return new VersionDigest(checksum.metadataHash(), checksum.crc());
+        }
         CRC32C valueChecksum = new CRC32C();
         long metadataHash = 0;
-        if (siblings.values() instanceof PackedEntries packed) {
-            metadataHash = packed.checksumValues(valueChecksum);
-        } else {
-            for (Sibling sibling : siblings.values()) {
-                metadataHash = 31 * metadataHash + sibling.writtenAtMillis();
-                if (sibling.value() instanceof Content content) {
-                    valueChecksum.update(content.bytes());
-                    metadataHash = 31 * metadataHash + content.contentType().hashCode();
-                }
+        for (Sibling sibling : siblings.values()) {
+            metadataHash = 31 * metadataHash + sibling.writtenAtMillis();
+            if (sibling.value() instanceof Content content) {
+                valueChecksum.update(content.bytes());
+                metadataHash = 31 * metadataHash + content.contentType().hashCode();
             }
         }
         return new VersionDigest(metadataHash, valueChecksum.getValue());

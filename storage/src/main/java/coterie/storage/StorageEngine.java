@@ -2,6 +2,7 @@ package coterie.storage;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
+import coterie.storage.memory.Quota;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeQuery;
@@ -108,6 +109,9 @@ public interface StorageEngine {
      * subtotals before it is folded if more replicas increment it.
      */
     void setRegionCount(int count);
+
+    /** Lets reads keep decoded maps within this quota, which nothing else may use. */
+    void setMapCacheQuota(Quota quota);
 
     /**
      * Returns the totals of durable hints for each target that has any, sorted by target.

@@ -28,6 +28,7 @@ import coterie.storage.TableScan;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.memory.Quota;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeQuery;
@@ -301,6 +302,11 @@ final class ObservedEngine implements StorageEngine {
     @Override
     public void setRegionCount(int count) {
         engine.setRegionCount(count);
+    }
+
+    @Override
+    public void setMapCacheQuota(Quota quota) {
+        engine.setMapCacheQuota(quota);
     }
 
     @Override

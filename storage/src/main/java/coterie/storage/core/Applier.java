@@ -438,9 +438,11 @@ final class Applier {
 
     private RecordLookup readCurrent(
             byte[] recordKey, Predicate<Dot> isReplaced, ReadView snapshot) {
+        RecordDecoder decoder =
+                (key, row) -> tables.decodedMaps().decodeForUpdate(key, row, isReplaced);
         RecordLookup unsynced = group.record(recordKey);
-        RecordLookup buffered = unsynced != null ? unsynced : overlays.get(recordKey, isReplaced);
-        return buffered != null ? buffered : snapshot.record(recordKey, isReplaced);
+        RecordLookup buffered = unsynced != null ? unsynced : overlays.get(recordKey, decoder);
+        return buffered != null ? buffered : snapshot.record(recordKey, decoder);
     }
 
     private void put(

@@ -34,6 +34,7 @@ import coterie.storage.core.UpdateQueue.Work;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.LogMark;
 import coterie.storage.log.SegmentStore;
+import coterie.storage.memory.Quota;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.SegmentQuery;
 import coterie.storage.merkle.TreeQuery;
@@ -366,6 +367,11 @@ public final class Engine implements StorageEngine {
     @Override
     public void setRegionCount(int count) {
         applier.setRegionCount(count);
+    }
+
+    @Override
+    public void setMapCacheQuota(Quota quota) {
+        tables.decodedMaps().setQuota(quota);
     }
 
     @Override

@@ -6,10 +6,8 @@ import coterie.storage.ShardTable;
 import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.table.Row;
-import coterie.storage.version.Dot;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -139,16 +137,15 @@ final class Memtable implements Overlay {
     }
 
     @Override
-    public @Nullable RecordLookup record(byte[] recordKey, Predicate<Dot> isReplaced) {
-        return rows(ShardTable.RECORDS).get(recordKey, row -> toLookup(recordKey, row, isReplaced));
+    public @Nullable RecordLookup record(byte[] recordKey, RecordDecoder decoder) {
+        return rows(ShardTable.RECORDS).get(recordKey, row -> toLookup(recordKey, row, decoder));
     }
 
     boolean hasRecord(byte[] recordKey) {
         return rows(ShardTable.RECORDS).find(recordKey) != RowArena.NONE;
     }
 
-    private RecordLookup toLookup(
-            byte[] key, @Nullable ByteBuffer value, Predicate<Dot> isReplaced) {
+    private RecordLookup toLookup(byte[] key, @Nullable ByteBuffer value, RecordDecoder decoder) {
         StoredRecord record = decodedRecord(ShardTable.RECORDS, key, value);
         if (record != null) {
             return new RecordLookup.Found(record);
@@ -156,7 +153,7 @@ final class Memtable implements Overlay {
         try {
             return value == null
                     ? RecordLookup.Missing.MISSING
-                    : new RecordLookup.Found(RecordCodec.decode(value, isReplaced));
+                    : new RecordLookup.Found(decoder.decode(key, value));
         } catch (MalformedException e) {
             throw new IllegalStateException(e);
         }

@@ -4,11 +4,9 @@ import coterie.ring.NodeId;
 import coterie.storage.RecordLookup;
 import coterie.storage.ShardTable;
 import coterie.storage.table.Row;
-import coterie.storage.version.Dot;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,11 +24,11 @@ sealed interface Overlay permits WriteBatch, Memtable {
      * layers below.
      */
     default @Nullable RecordLookup record(byte[] recordKey) {
-        return record(recordKey, _ -> false);
+        return record(recordKey, RecordDecoder.UNCACHED);
     }
 
-    /** Returns the record for an update; see {@link coterie.storage.Update#replaces}. */
-    @Nullable RecordLookup record(byte[] recordKey, Predicate<Dot> isReplaced);
+    /** Uses the decoder if this layer has the record as a row. */
+    @Nullable RecordLookup record(byte[] recordKey, RecordDecoder decoder);
 
     /**
      * Returns the key's row, or null if this layer has no entry and the caller must check the

@@ -3,11 +3,9 @@ package coterie.storage.core;
 import coterie.storage.RecordLookup;
 import coterie.storage.ShardTable;
 import coterie.storage.table.Row;
-import coterie.storage.version.Dot;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,13 +27,13 @@ record OverlayStack(List<Overlay> layers) {
 
     /** Returns the key's record, or null if no overlay has it and the caller must read LMDB. */
     @Nullable RecordLookup get(byte[] recordKey) {
-        return get(recordKey, _ -> false);
+        return get(recordKey, RecordDecoder.UNCACHED);
     }
 
-    @Nullable RecordLookup get(byte[] recordKey, Predicate<Dot> isReplaced) {
+    @Nullable RecordLookup get(byte[] recordKey, RecordDecoder decoder) {
         for (int i = 0; i < layers.size(); i++) {
             Overlay layer = layers.get(i);
-            RecordLookup lookup = layer.record(recordKey, isReplaced);
+            RecordLookup lookup = layer.record(recordKey, decoder);
             if (lookup != null) {
                 return lookup;
             }

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class PointReader {
 
     private final Tables tables;
+    private final RecordDecoder decoder;
     private final WriteBuffers buffers;
     private final Partitioner partitioner;
     private final GroupCommit groupCommit;
@@ -42,6 +43,7 @@ final class PointReader {
             Applier applier,
             System.Logger log) {
         this.tables = tables;
+        this.decoder = tables.decodedMaps()::decodeForRead;
         this.buffers = buffers;
         this.partitioner = partitioner;
         this.groupCommit = groupCommit;
@@ -55,11 +57,11 @@ final class PointReader {
 
     private @Nullable RecordLookup readRecord(Key key, OverlayStack overlays) {
         byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
-        RecordLookup buffered = overlays.get(recordKey);
+        RecordLookup buffered = overlays.get(recordKey, decoder);
         if (buffered != null) {
             return buffered;
         }
-        return withView(view -> view.record(recordKey));
+        return withView(view -> view.record(recordKey, decoder));
     }
 
     private <T> @Nullable T withView(Function<ReadView, T> read) {
@@ -113,8 +115,9 @@ final class PointReader {
             Key key, OverlayStack overlays, SortedSet<NodeId> targets) {
         byte[] recordKey = KeyCodec.recordKey(partitioner.of(key), key);
         return withView(view -> {
-            RecordLookup buffered = overlays.get(recordKey);
-            RecordLookup localRecord = buffered != null ? buffered : view.record(recordKey);
+            RecordLookup buffered = overlays.get(recordKey, decoder);
+            RecordLookup localRecord =
+                    buffered != null ? buffered : view.record(recordKey, decoder);
             return mergeHints(localRecord, key, new LayeredRows(overlays, view), targets);
         });
     }

@@ -5,11 +5,8 @@ import coterie.storage.RecordLookup;
 import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.codec.RecordCodec;
 import coterie.storage.table.Rows;
-import coterie.storage.version.Dot;
 import java.nio.ByteBuffer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,14 +52,12 @@ final class ReadView implements AutoCloseable, Rows {
     }
 
     RecordLookup record(byte[] recordKey) {
-        return record(recordKey, _ -> false);
+        return record(recordKey, RecordDecoder.UNCACHED);
     }
 
-    RecordLookup record(byte[] recordKey, Predicate<Dot> isReplaced) {
+    RecordLookup record(byte[] recordKey, RecordDecoder decoder) {
         ByteBuffer stored = get(ShardTable.RECORDS, recordKey);
-        return stored == null
-                ? RecordLookup.Missing.MISSING
-                : decode(recordKey, stored, isReplaced);
+        return stored == null ? RecordLookup.Missing.MISSING : decode(recordKey, stored, decoder);
     }
 
     /**
@@ -70,12 +65,12 @@ final class ReadView implements AutoCloseable, Rows {
      * view is open.
      */
     RecordLookup decode(byte[] recordKey, ByteBuffer stored) {
-        return decode(recordKey, stored, _ -> false);
+        return decode(recordKey, stored, RecordDecoder.UNCACHED);
     }
 
-    private RecordLookup decode(byte[] recordKey, ByteBuffer stored, Predicate<Dot> isReplaced) {
+    private RecordLookup decode(byte[] recordKey, ByteBuffer stored, RecordDecoder decoder) {
         try {
-            return new RecordLookup.Found(RecordCodec.decode(stored, isReplaced));
+            return new RecordLookup.Found(decoder.decode(recordKey, stored));
         } catch (MalformedException e) {
             reportCorruption(ShardTable.RECORDS, e);
             tables.corruptionReports().report(recordKey);

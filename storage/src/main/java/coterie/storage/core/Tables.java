@@ -34,6 +34,7 @@ public final class Tables {
     private final ReadView pointReadView;
     private final ReadView scanView;
     private final ReadView writerView;
+    private final DecodedMapCache decodedMaps = new DecodedMapCache();
     private final AtomicLong corruptionCount = new AtomicLong();
     private final CorruptionReports corruptionReports = new CorruptionReports();
     private final AtomicReference<@Nullable CorruptShardException> fatalCorruption =
@@ -51,6 +52,10 @@ public final class Tables {
 
     RowChecksums checksums() {
         return checksums;
+    }
+
+    DecodedMapCache decodedMaps() {
+        return decodedMaps;
     }
 
     /** See {@link SortedTables#checkPages}. */

@@ -24,7 +24,6 @@ import java.util.NavigableMap;
 import java.util.SortedSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -210,7 +209,7 @@ final class WriteBatch implements Overlay {
     }
 
     @Override
-    public @Nullable RecordLookup record(byte[] recordKey, Predicate<Dot> isReplaced) {
+    public @Nullable RecordLookup record(byte[] recordKey, RecordDecoder decoder) {
         Entry entry = records.get(recordKey);
         if (entry == null) {
             return null;

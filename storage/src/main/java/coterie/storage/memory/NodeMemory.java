@@ -6,6 +6,8 @@ package coterie.storage.memory;
  *
  * <p>New work is admitted while the pool is below one and a half limits. Messages between nodes may
  * fill it to two, because they complete work that was already admitted.
+ *
+ * <p>The two caches of maps count towards the pool too, but have small limits of their own.
  */
 public final class NodeMemory {
     private final Quota bodies;
@@ -13,6 +15,8 @@ public final class NodeMemory {
     private final Quota records;
     private final Quota items;
     private final Quota messages;
+    private final Quota decodedMaps;
+    private final Quota renderedMaps;
 
     public NodeMemory(long limitBytes) {
         long admissionBytes = limitBytes + limitBytes / 2;
@@ -24,6 +28,8 @@ public final class NodeMemory {
         this.items = new Quota("item bytes", limitBytes, null, this::usedBytes, admissionBytes);
         this.messages =
                 new Quota("message bytes", limitBytes, null, this::usedBytes, 2 * limitBytes);
+        this.decodedMaps = new Quota("decoded map bytes", limitBytes / 8);
+        this.renderedMaps = new Quota("rendered map bytes", limitBytes / 32);
     }
 
     /** The bodies of requests, and what they are parsed into. */
@@ -51,7 +57,23 @@ public final class NodeMemory {
         return messages;
     }
 
+    /** The records of recently read maps, which the shards keep decoded. */
+    public Quota decodedMaps() {
+        return decodedMaps;
+    }
+
+    /** The JSON of recently read maps. */
+    public Quota renderedMaps() {
+        return renderedMaps;
+    }
+
     public long usedBytes() {
-        return bodies.used() + responses.used() + records.used() + items.used() + messages.used();
+        return bodies.used()
+                + responses.used()
+                + records.used()
+                + items.used()
+                + messages.used()
+                + decodedMaps.used()
+                + renderedMaps.used();
     }
 }

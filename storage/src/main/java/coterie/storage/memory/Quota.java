@@ -51,6 +51,11 @@ public final class Quota {
         return new Quota(resource, shareLimit, this, () -> 0, Long.MAX_VALUE);
     }
 
+    /** Creates one of this many equal parts. Its usage also counts against this quota. */
+    public Quota newPart(int partCount) {
+        return new Quota(resource, limit / partCount, this, () -> 0, Long.MAX_VALUE);
+    }
+
     /**
      * Acquires the full amount and returns null, or acquires nothing and returns the quota that is
      * exhausted. An amount of 0 checks whether a limit is already exceeded.

@@ -48,7 +48,7 @@ final class Murmur3 {
         if (!(siblings.values() instanceof PackedEntries packed)) {
             return compute(key, siblings, replicaCount);
         }
-        PackedEntries.CachedDigest cached = packed.cachedDigest();
+        PackedEntries.CachedDigest cached = packed.cachedDigest(replicaCount);
         if (cached != null
                 && cached.replicaCount() == replicaCount
                 && cached.key().equals(key)

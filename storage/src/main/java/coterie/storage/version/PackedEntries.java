@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.RandomAccess;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
-import java.util.zip.Checksum;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,9 +31,22 @@ public final class PackedEntries extends AbstractList<Sibling> implements Random
     private final EntryCounts counts;
     private volatile @Nullable CachedDigest cachedDigest;
 
+    /** What clients see is digested with a replica count of 1, and must not evict the other. */
+    private volatile @Nullable CachedDigest cachedSingleReplicaDigest;
+
+    private volatile @Nullable ValueChecksum valueChecksum;
+
     /** A digest of these entries, with its other inputs. */
     public record CachedDigest(
             Key key, CausalContext context, int replicaCount, long high, long low) {}
+
+    /**
+     * What a read's digest adds to that of the version.
+     *
+     * @param metadataHash a hash of the write times and content types
+     * @param crc the CRC-32C of all values
+     */
+    public record ValueChecksum(long metadataHash, long crc) {}
 
     private PackedEntries(List<EntryChunk> chunks) {
         this.chunks = chunks.toArray(new EntryChunk[0]);
@@ -270,8 +283,18 @@ public final class PackedEntries extends AbstractList<Sibling> implements Random
         }
     }
 
-    /** Adds the values to a checksum, and returns a hash of the write times and content types. */
-    public long checksumValues(Checksum checksum) {
+    /** Takes constant time after the first call. */
+    public ValueChecksum valueChecksum() {
+        ValueChecksum checksum = valueChecksum;
+        if (checksum == null) {
+            checksum = computeValueChecksum();
+            valueChecksum = checksum;
+        }
+        return checksum;
+    }
+
+    private ValueChecksum computeValueChecksum() {
+        CRC32C checksum = new CRC32C();
         long hash = 0;
         for (EntryChunk chunk : chunks) {
             for (int i = 0; i < chunk.size(); i++) {
@@ -282,7 +305,7 @@ public final class PackedEntries extends AbstractList<Sibling> implements Random
                 }
             }
         }
-        return hash;
+        return new ValueChecksum(hash, checksum.getValue());
     }
 
     /** Visits each actor at least once. */
@@ -296,13 +319,17 @@ public final class PackedEntries extends AbstractList<Sibling> implements Random
         return counts;
     }
 
-    /** The last digest, which the next update needs again to remove it from the Merkle tree. */
-    public @Nullable CachedDigest cachedDigest() {
-        return cachedDigest;
+    /** The last digest, which each read needs again, and the next update for the Merkle tree. */
+    public @Nullable CachedDigest cachedDigest(int replicaCount) {
+        return replicaCount == 1 ? cachedSingleReplicaDigest : cachedDigest;
     }
 
     public void cache(CachedDigest digest) {
-        cachedDigest = digest;
+        if (digest.replicaCount() == 1) {
+            cachedSingleReplicaDigest = digest;
+        } else {
+            cachedDigest = digest;
+        }
     }
 
     @Override

@@ -25,6 +25,15 @@ class NodeMemoryTest {
     }
 
     @Test
+    void cachesCountTowardsThePool() {
+        Quota ofOneShard = memory.decodedMaps().newPart(5);
+        ofOneShard.forceAcquire(ofOneShard.limit());
+        memory.renderedMaps().forceAcquire(MIB);
+
+        assertThat(memory.usedBytes()).isEqualTo(2 * MIB);
+    }
+
+    @Test
     void idleUseIsAdmittedUntilThePoolIsFarBeyondItsLimit() {
         memory.responses().forceAcquire(80 * MIB);
         assertThat(memory.bodies().reserve(MIB, 0)).isNull();
