@@ -57,6 +57,7 @@ import coterie.http.keys.KeyRoutes;
 import coterie.http.keys.ListRoute;
 import coterie.http.keys.LockRoutes;
 import coterie.http.keys.PrefixDeleteRoute;
+import coterie.http.keys.RenderedMapCache;
 import coterie.http.keys.StrongKeyAdmission;
 import coterie.http.keys.StrongKeyRoutes;
 import coterie.http.keys.TransactionRoutes;
@@ -138,7 +139,8 @@ final class RouteTable {
                         operations,
                         admission,
                         watches,
-                        new ContentReader(dependencies.maxValueBytes()));
+                        new ContentReader(dependencies.maxValueBytes()),
+                        new RenderedMapCache(dependencies.memory().renderedMaps()));
         routes.at(
                 "/v1/kv/{bucket}/{key}",
                 onGetOrHead(ApiOperation.GET, whenReady(keys::get)),

@@ -21,9 +21,11 @@ import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.storage.version.Siblings;
 import io.vertx.core.http.HttpHeaders;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Handles {@code /v1/kv/{bucket}/{key}}: reads, writes and deletes of ordinary keys. */
@@ -37,17 +39,20 @@ public final class KeyRoutes {
     private final Watches watches;
     private final WatchReads<ReadOutcome> watchReads = new WatchReads<>();
     private final ContentReader contentReader;
+    private final RenderedMapCache renderedMaps;
 
     public KeyRoutes(
             KeyOperations keyOperations,
             AdmissionControl admission,
             Watches watches,
-            ContentReader contentReader) {
+            ContentReader contentReader,
+            RenderedMapCache renderedMaps) {
         this.watches = watches;
         this.keyOperations = keyOperations;
         this.cluster = keyOperations.cluster();
         this.admission = admission;
         this.contentReader = contentReader;
+        this.renderedMaps = renderedMaps;
     }
 
     public void get(HttpExchange exchange, RequestTarget target) {
@@ -137,28 +142,37 @@ public final class KeyRoutes {
             exchange.abandon();
             return;
         }
-        if (outcome instanceof ReadOutcome.Read read) {
-            exchange.telemetry().setSiblingCount(KeyResult.countSiblings(read.siblings()));
-        }
-        if (outcome instanceof ReadOutcome.Read read
-                && read.siblings().heapBytes() >= Offload.MIN_BYTES
-                && !ReadResponseWriter.isVerbatim(exchange, read.siblings())) {
-            Offload.render(
-                    exchange,
-                    read.siblings().heapBytes(),
-                    () -> prepare(exchange, key, options, outcome).send(),
-                    Runnable::run);
-        } else {
+        if (!(outcome instanceof ReadOutcome.Read read)) {
             prepare(exchange, key, options, outcome).send().run();
+            return;
         }
+        exchange.telemetry().setSiblingCount(KeyResult.countSiblings(read.siblings()));
+        Siblings rendered = renderedMaps.find(key, read.siblings());
+        Siblings source = rendered != null ? rendered : read.siblings();
+        Supplier<Runnable> work =
+                () ->
+                        rendered != null
+                                ? prepare(exchange, key, read, rendered).send()
+                                : prepare(exchange, key, options, read).send();
+        if (source.heapBytes() >= Offload.MIN_BYTES
+                && !ReadResponseWriter.isVerbatim(exchange, source)) {
+            Offload.render(exchange, read.siblings().heapBytes(), work, Runnable::run);
+        } else {
+            work.get().run();
+        }
+    }
+
+    private PreparedResponse prepare(
+            HttpExchange exchange, Key key, ReadOutcome.Read read, Siblings clientView) {
+        return ReadResponseWriter.prepare(
+                exchange, key, read, clientView, cluster.metadata().strong().isInUse());
     }
 
     private PreparedResponse prepare(
             HttpExchange exchange, Key key, RequestHeaders options, ReadOutcome outcome) {
         return switch (outcome) {
             case ReadOutcome.Read read ->
-                    ReadResponseWriter.prepare(
-                            exchange, key, read, cluster.metadata().strong().isInUse());
+                    prepare(exchange, key, read, renderedMaps.clientView(key, read.siblings()));
             case Failure failure ->
                     new PreparedResponse(
                             false,

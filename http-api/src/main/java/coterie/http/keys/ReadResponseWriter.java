@@ -63,10 +63,17 @@ final class ReadResponseWriter {
         return !stored.hasMapEntries() && !shouldSendDocument(exchange, singleValue(stored));
     }
 
-    /** Does the work that grows with the values, on any thread. */
+    /**
+     * Does the work that grows with the values, on any thread.
+     *
+     * @param siblings the {@linkplain MapDocument#clientView client's view} of the read's siblings
+     */
     static PreparedResponse prepare(
-            HttpExchange exchange, Key key, ReadOutcome.Read read, boolean hasStrongKeys) {
-        Siblings siblings = MapDocument.clientView(read.siblings());
+            HttpExchange exchange,
+            Key key,
+            ReadOutcome.Read read,
+            Siblings siblings,
+            boolean hasStrongKeys) {
         String token = ContextTokens.encode(key, siblings.context(), read.latestWriteMillis());
         if (siblings.isAbsent()) {
             // A client that sends no entity tag is assumed to have no value.
