@@ -18,7 +18,7 @@ import {
   strongVersion,
 } from "./transaction-attempts.js";
 import type { Request } from "./transport.js";
-import { bytes, type Codec, isJson, rejectRounded, text } from "./values.js";
+import { bytes, type Codec, encodeJson, isJson, rejectRounded, stringify, text } from "./values.js";
 
 abstract class Values<T> extends Keys<T> {
   constructor(
@@ -106,7 +106,8 @@ abstract class Values<T> extends Keys<T> {
     if (value === undefined || value === null) {
       throw new TypeError(`the new value of '${key}' is ${value}; use delete to remove a key`);
     }
-    const body = this.codec.encode(value);
+    // Unlike the codec's result, a small buffer needs no memory of its own.
+    const body = this.codec.encode === encodeJson ? stringify(value) : this.codec.encode(value);
     return rejectRounded(typeof body === "string" ? Buffer.from(body) : body, inexactIn(seen));
   }
 

@@ -92,14 +92,20 @@ function decodeText(body: Uint8Array, charset: string): string {
 /** Returns a name that an object of a valid JSON text has twice. `JSON.parse` keeps only its last value. */
 export function duplicateField(source: string): string | undefined {
   const objects: Set<string>[] = [];
-  for (const [token, quoted, colon] of source.matchAll(/("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g)) {
-    if (token === "{") objects.push(new Set());
-    else if (token === "}") objects.pop();
-    else if (quoted && colon) {
-      const name: string = quoted.includes("\\") ? JSON.parse(quoted) : quoted.slice(1, -1);
+  let [start, end] = [0, 0];
+  for (let at = 0; at < source.length; at++) {
+    const character = source[at];
+    if (character === '"') {
+      start = at;
+      for (at++; at < source.length && source[at] !== '"'; at++) if (source[at] === "\\") at++;
+      end = at;
+    } else if (character === ":") {
+      const written = source.slice(start + 1, end);
+      const name: string = written.includes("\\") ? JSON.parse(`"${written}"`) : written;
       if (objects.at(-1)?.has(name)) return name;
       objects.at(-1)?.add(name);
-    }
+    } else if (character === "{") objects.push(new Set());
+    else if (character === "}") objects.pop();
   }
   return undefined;
 }

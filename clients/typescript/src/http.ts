@@ -29,7 +29,7 @@ export interface Exchange {
   abort(): void;
 }
 
-/** Starts an exchange with one node. Only the first call of `done` counts. */
+/** Starts an exchange with one node, and copies the headers. Only the first call of `done` counts. */
 export type Connector = (message: Message, done: (result: Reply | Error) => void) => Exchange;
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
@@ -55,7 +55,7 @@ export function httpConnector(url: string, tls: TlsOptions): Connector {
       agent,
       method,
       path,
-      headers: { ...USER_AGENT, ...headers },
+      headers: Object.assign({}, USER_AGENT, headers),
       maxHeaderSize: MAX_HEADER_BYTES,
     });
     let isConnected = outgoing.reusedSocket;

@@ -309,10 +309,15 @@ export abstract class Keys<T> {
   }
 
   protected send(scope: Scope, write: Request, headers: HeaderFields, resend: Request["resend"]): Promise<Reply> {
-    const addsValue = !this.isStrong && write.body !== undefined;
+    const { method, target, body, mayBeMissing } = write;
+    const addsValue = !this.isStrong && body !== undefined;
+    // Spreading an object and then adding fields takes several microseconds in Node.js 20.
     return scope.send({
-      ...write,
-      headers: { ...write.headers, ...headers },
+      method,
+      target,
+      headers: Object.assign({}, write.headers, headers),
+      body,
+      mayBeMissing,
       resend: this.policy.resend && resend,
       tag: addsValue && this.policy.resend && resend ? new AttemptTag() : undefined,
       onResend: this.onResend,

@@ -74,7 +74,7 @@ export class Transport {
 
   /** Returns a successful response, a 304, or the 404 of a key that may be missing. */
   async send(request: Request, defaults: HeaderFields, deadline: Deadline): Promise<Reply> {
-    const headers = { ...this.#headers, ...defaults, ...request.headers };
+    const headers = Object.assign({}, this.#headers, defaults, request.headers);
     const call = new Call(this, request, headers, deadline, this.turns++);
     if (request.waitMs !== undefined) return call.run();
     if (this.freeConnections > 0) this.freeConnections--;
@@ -206,7 +206,8 @@ class Call {
 
   private start(node: Node, endsAt: number): Attempt {
     const { method, target, body, tag } = this.request;
-    const headers = tag ? { ...this.headers, [ATTEMPT]: tag.header } : this.headers;
+    const { headers } = this;
+    if (tag) headers[ATTEMPT] = tag.header;
     if (this.hasUnknownOutcome || this.running.length > 0) this.request.onResend?.();
     const exchange = node.connect({ method, target, headers, body }, (result) => {
       this.settle(attempt, result);

@@ -46,25 +46,13 @@ const jsonCodecs = new WeakSet<object>();
 
 export const isJson = (codec: object) => jsonCodecs.has(codec);
 
+export const encodeJson = (value: unknown) => encoder.encode(stringify(value));
+
 /** JSON values. `validate` may check each parsed value, and throw. */
 export function json<T>(validate = (value: unknown) => value as T): Codec<T> {
   const codec: Codec<T> = {
     contentType: "application/json",
-    encode(value) {
-      const inexact = new Set<string[]>();
-      let hasNegativeZero = false;
-      let source = JSON.stringify(value, function (name, member) {
-        const numbers = inexactIn(member);
-        if (numbers) inexact.add(numbers);
-        rejectLossy(this, name, member);
-        if (!Object.is(member, -0)) return member;
-        hasNegativeZero = true;
-        return NEGATIVE_ZERO;
-      });
-      if (source === undefined) throw invalid("the value", value, "JSON");
-      if (hasNegativeZero) source = source.replaceAll(`"${NEGATIVE_ZERO}"`, "-0");
-      return rejectRounded(encoder.encode(source), [...inexact].flat());
-    },
+    encode: encodeJson,
     decode(body) {
       const source = text.decode(body);
       const inexact = inexactNumbers(source);
@@ -79,8 +67,47 @@ export function json<T>(validate = (value: unknown) => value as T): Codec<T> {
   return codec;
 }
 
+/** Like `JSON.stringify`, but throws if the text would not have the same value. */
+export function stringify(value: unknown): string {
+  if (isPlain(value, MAX_PLAIN_DEPTH)) return JSON.stringify(value);
+  const inexact = new Set<string[]>();
+  let hasNegativeZero = false;
+  let source = JSON.stringify(value, function (name, member) {
+    const numbers = inexactIn(member);
+    if (numbers) inexact.add(numbers);
+    rejectLossy(this, name, member);
+    if (!Object.is(member, -0)) return member;
+    hasNegativeZero = true;
+    return NEGATIVE_ZERO;
+  });
+  if (source === undefined) throw invalid("the value", value, "JSON");
+  if (hasNegativeZero) source = source.replaceAll(`"${NEGATIVE_ZERO}"`, "-0");
+  return rejectRounded(source, [...inexact].flat());
+}
+
+/** Ends the check of a circular value, which `JSON.stringify` then reports. */
+const MAX_PLAIN_DEPTH = 64;
+
+/** Whether a value needs no replacer function, which makes `JSON.stringify` several times slower. */
+function isPlain(value: unknown, depth: number): boolean {
+  if (typeof value === "string" || typeof value === "boolean" || value === null) return true;
+  if (typeof value === "number") return Number.isFinite(value) && !Object.is(value, -0);
+  if (typeof value !== "object" || depth === 0 || inexactIn(value)) return false;
+  if ("toJSON" in value) return value.toJSON === Date.prototype.toJSON && isDate(value) && !Number.isNaN(+value);
+  if (Array.isArray(value)) {
+    for (let index = 0; index < value.length; index++) if (!isPlain(value[index], depth - 1)) return false;
+    return true;
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype || Symbol.toStringTag in value) return false;
+  for (const name in value) {
+    const field = (value as Record<string, unknown>)[name];
+    if (field !== undefined && !isPlain(field, depth - 1)) return false;
+  }
+  return true;
+}
+
 /** A read may round a long decimal, but a write must not store the result. */
-export function rejectRounded(body: Uint8Array, inexact: string[] = []): Uint8Array {
+export function rejectRounded<B extends Uint8Array | string>(body: B, inexact: string[] = []): B {
   const number = inexact.length > 0 && findRounded(Buffer.from(body).toString(), inexact);
   if (!number) return body;
   throw new DecodeError("undecodable", `the write would round ${number} to ${Number(number)}; use an exact codec`);

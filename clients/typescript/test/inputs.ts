@@ -9,8 +9,11 @@ const client = new Coterie(url, { fetch: async () => new Response("1") });
 const bucket = client.bucket<unknown>("b", (first) => first);
 
 for (const key of ["", ".", ".."]) await assert.rejects(bucket.delete(key), /the key is/);
-for (const value of [new Set([1]), { a: new Map() }, NaN])
+for (const value of [new Set([1]), { a: new Map() }, NaN, [Math], { toJSON: () => NaN }])
   await assert.rejects(bucket.add("k", value), /cannot represent/);
+const circular: unknown[] = [];
+circular.push(circular, circular);
+await assert.rejects(bucket.add("k", circular), /circular structure/);
 await assert.rejects(
   bucket.update("k", () => undefined),
   /use delete/,
