@@ -148,7 +148,7 @@ export class BatchSender {
           wasResent = true;
         },
       });
-      const lines = Buffer.from(body).toString().split("\n");
+      const lines = splitLines(body);
       let hasUnknownOutcome = false;
       for (const [index, item] of part.entries()) {
         const outcome = parseLine(item, lines[index]);
@@ -240,7 +240,20 @@ function* split(items: Item[]): Generator<Item[]> {
   if (part.length > 0) yield part;
 }
 
-function parseLine({ bucket, isRead, base64 }: Item, source = ""): Success | CoterieError {
+function splitLines(body: Uint8Array): Uint8Array[] {
+  // A buffer searches much faster than a plain array.
+  const buffer = Buffer.from(body.buffer, body.byteOffset, body.length);
+  const lines = [];
+  for (let start = 0; start < body.length; ) {
+    const found = buffer.indexOf(NEWLINE, start);
+    const end = found < 0 ? body.length : found;
+    lines.push(body.subarray(start, end));
+    start = end + 1;
+  }
+  return lines;
+}
+
+function parseLine({ bucket, isRead, base64 }: Item, source: Uint8Array = new Uint8Array()): Success | CoterieError {
   try {
     const line = parseDocument<Line>(source);
     if (!Number.isInteger(line.status)) throw new SyntaxError("a result has no status");

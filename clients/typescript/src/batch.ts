@@ -6,7 +6,7 @@ import { type Expiry, expiryFields } from "./expiry.js";
 import { isVersioned, requireVersioned, type Versioned } from "./keys.js";
 import { effectiveChanges, MapBucket, type MapChanges, type MapUpdateOptions, requestId } from "./maps.js";
 import type { CallOptions, Scope } from "./scope.js";
-import { json } from "./values.js";
+import { stringify } from "./values.js";
 
 interface Fields {
   op: "get" | "put" | "update" | "delete";
@@ -124,7 +124,7 @@ export class Batch {
     const id = `${bucket.name}/${nonEmpty("the key", key)}`;
     const isRead = fields?.op === "get";
     const isRepeatable = bucket.resends && !(fields?.overwrite || fields?.op === "update");
-    const line = fields && json().encode({ ...bucket.keyFields(key), ...fields });
+    const line = fields && Buffer.from(stringify(Object.assign(bucket.keyFields(key), fields)));
     const isAdditive =
       fields?.op === "update" &&
       Object.entries(fields).every(([name, value]) => value === undefined || ADDITIVE_FIELDS.includes(name));

@@ -1,6 +1,15 @@
 import { randomUUID } from "node:crypto";
 import { invalid, nonEmpty, record, requireFunction } from "./arguments.js";
-import { CHARSET, duplicateField, type Entry, origins, type Sibling, siblingsOf, utf8Of } from "./documents.js";
+import {
+  bytesOf,
+  CHARSET,
+  duplicateField,
+  type Entry,
+  origins,
+  type Sibling,
+  siblingsOf,
+  utf8Of,
+} from "./documents.js";
 import { DecodeError } from "./errors.js";
 import { segment } from "./escaping.js";
 import { type Expiry, expiryFields, latestExpiry, splitExpiry, type WriteOptions } from "./expiry.js";
@@ -18,7 +27,17 @@ import {
   strongVersion,
 } from "./transaction-attempts.js";
 import type { Request } from "./transport.js";
-import { bytes, type Codec, encodeJson, isJson, rejectRounded, stringify, text } from "./values.js";
+import {
+  bytes,
+  type Codec,
+  type Decoded,
+  encodeJson,
+  isJson,
+  parserOf,
+  rejectRounded,
+  stringify,
+  text,
+} from "./values.js";
 
 abstract class Values<T> extends Keys<T> {
   constructor(
@@ -121,17 +140,32 @@ abstract class Values<T> extends Keys<T> {
     return written;
   }
 
-  protected override input(sibling: Sibling): Uint8Array {
+  private convertsCharset({ contentType = "" }: Sibling): boolean {
     const codec: object = this.codec;
     // A JSON media type has no charset.
-    const isText = codec === text || (isJson(codec) && /^text\//i.test(sibling.contentType ?? ""));
-    return isText ? utf8Of(sibling) : super.input(sibling);
+    return codec === text || (isJson(codec) && /^text\//i.test(contentType));
   }
 
-  protected decode(body: Uint8Array): T {
-    const value = this.codec.decode(body);
-    if (value === undefined || value === null) throw new TypeError(`it is ${value}`);
-    return value;
+  /** The bytes that the codec gets. */
+  private input(sibling: Sibling): Uint8Array {
+    return this.convertsCharset(sibling) ? utf8Of(sibling) : bytesOf(sibling);
+  }
+
+  protected decode(sibling: Sibling): Decoded<T> {
+    const decoded = this.parseEmbedded(sibling) ?? this.decodeBytes(this.input(sibling));
+    if (decoded.value === undefined || decoded.value === null) throw new TypeError(`it is ${decoded.value}`);
+    return decoded;
+  }
+
+  /** Saves the conversion of a document's JSON value to bytes and back. */
+  private parseEmbedded(sibling: Sibling): Decoded<T> | undefined {
+    return sibling.json === undefined || this.convertsCharset(sibling)
+      ? undefined
+      : parserOf(this.codec)?.(sibling.json);
+  }
+
+  private decodeBytes(body: Uint8Array): Decoded<T> {
+    return { value: this.codec.decode(body), inexact: inexactIn(body) ?? [] };
   }
 }
 

@@ -1,5 +1,4 @@
 // The API's JSON documents, and the exact bytes of the values in them.
-import { JSON_TOKEN } from "./numbers.js";
 import { text } from "./values.js";
 
 /** A stored value: the body of a response, or one of the three forms in a document. */
@@ -29,27 +28,71 @@ export const origins = new WeakMap<object, Sibling[]>();
 
 export const CHARSET = /;\s*charset\s*=\s*"?([^;"\s]+)"?/i;
 
-/** Leaves the selected members unparsed, because parsing and encoding them again could change their numbers. */
-export function parseDocument<T>(
-  source: string,
-  isRaw = (token: string, _depth: number): boolean => token === '"json":',
-): T {
-  let quoted = "";
-  let start = 0;
+const [QUOTE, BACKSLASH, COLON, COMMA] = [0x22, 0x5c, 0x3a, 0x2c];
+const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
+const JSON_NAME = text.encode('"json"');
+
+/** Leaves each `json` field unparsed, because parsing and encoding it again could change its numbers. */
+export function parseDocument<T>(body: Uint8Array): T {
+  const isJsonField = (start: number) => JSON_NAME.every((byte, index) => body[start + index] === byte);
+  const [document, values] = parseOutline<T>(body, isJsonField);
+  if (values.length > 0) restoreJsonFields(document, values);
+  return document;
+}
+
+function restoreJsonFields(part: unknown, values: string[]): void {
+  if (typeof part !== "object" || !part) return;
+  if ("json" in part) part.json = values[part.json as number];
+  for (const child of Object.values(part)) restoreJsonFields(child, values);
+}
+
+/**
+ * Parses a document without the values of the selected fields. Each of those fields gets an index into the list of
+ * their texts. Each text is decoded by itself, because a slice of a string would keep the whole document in memory.
+ */
+export function parseOutline<T>(
+  body: Uint8Array,
+  isSelected: (nameStart: number, depth: number) => boolean,
+): [T, string[]] {
+  const values: string[] = [];
+  let outline = "";
+  let copied = 0;
   let depth = 0;
-  let rawDepth = 0;
-  for (const { 0: token, index } of source.matchAll(JSON_TOKEN)) {
-    if (!rawDepth && token.endsWith(":") && isRaw(token, depth)) {
-      quoted += source.slice(start, index + token.length);
-      [start, rawDepth] = [index + token.length, depth];
-    } else if (depth === rawDepth && ",}".includes(token)) {
-      quoted += JSON.stringify(source.slice(start, index));
-      [start, rawDepth] = [index, 0];
+  for (let at = 0; at < body.length; at++) {
+    const byte = body[at];
+    if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) depth++;
+    else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) depth--;
+    else if (byte === QUOTE) {
+      const nameStart = at;
+      at = closingQuote(body, at);
+      if (body[at + 1] !== COLON || !isSelected(nameStart, depth)) continue;
+      const start = at + 2;
+      outline += text.decode(body.subarray(copied, start)) + values.length;
+      copied = valueEnd(body, start);
+      values.push(text.decode(body.subarray(start, copied)));
+      at = copied - 1;
     }
-    if ("[{".includes(token)) depth++;
-    else if ("]}".includes(token)) depth--;
   }
-  return JSON.parse(quoted + source.slice(start));
+  return [JSON.parse(outline + text.decode(body.subarray(copied))), values];
+}
+
+function closingQuote(body: Uint8Array, opening: number): number {
+  let at = opening + 1;
+  while (at < body.length && body[at] !== QUOTE) at += body[at] === BACKSLASH ? 2 : 1;
+  return at;
+}
+
+/** The position of the comma or brace that follows a field's value. */
+function valueEnd(body: Uint8Array, start: number): number {
+  let depth = 0;
+  for (let at = start; at < body.length; at++) {
+    const byte = body[at];
+    if (byte === QUOTE) at = closingQuote(body, at);
+    else if (depth === 0 && (byte === COMMA || byte === CLOSE_OBJECT)) return at;
+    else if (byte === OPEN_OBJECT || byte === OPEN_ARRAY) depth++;
+    else if (byte === CLOSE_OBJECT || byte === CLOSE_ARRAY) depth--;
+  }
+  return body.length;
 }
 
 /** Only concurrent deletes are left out. */

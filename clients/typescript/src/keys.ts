@@ -1,16 +1,16 @@
 import { invalid, nonEmpty, record } from "./arguments.js";
 import { AttemptTag } from "./attempts.js";
-import { bytesOf, type Entry, failOnAccess, origins, parseDocument, type Sibling, siblingsOf } from "./documents.js";
+import { type Entry, failOnAccess, origins, parseDocument, type Sibling, siblingsOf } from "./documents.js";
 import { ConflictError, CoterieError, DecodeError, partialWrite } from "./errors.js";
 import { escapeKey, query, segment, unescapeKey } from "./escaping.js";
 import { latestExpiry } from "./expiry.js";
 import type { HeaderFields, Reply } from "./http.js";
 import { closable } from "./iterators.js";
 import { deletePages, type KeyPage, keyPage, paginate, type RangeOptions, rangePages } from "./listings.js";
-import { inexactIn, noteInexact } from "./numbers.js";
+import { noteInexact } from "./numbers.js";
 import type { CallOptions, Scope } from "./scope.js";
 import { RETRY_PAUSE_MS, type Request } from "./transport.js";
-import { text } from "./values.js";
+import type { Decoded } from "./values.js";
 
 /**
  * What a read or write saw. `value` is undefined for a missing key. An ordinary key's `version` is its context.
@@ -220,12 +220,7 @@ export abstract class Keys<T> {
     }
   }
 
-  protected abstract decode(body: Uint8Array, sibling: Sibling, key: string): T;
-
-  /** The bytes that `decode` gets. */
-  protected input(sibling: Sibling): Uint8Array {
-    return bytesOf(sibling);
-  }
+  protected abstract decode(sibling: Sibling, key: string): Decoded<T>;
 
   protected undecodable(what: string, cause: unknown): CoterieError {
     return new DecodeError("undecodable", `${what} in '${this.name}': ${cause}`, 0, false, cause);
@@ -238,9 +233,9 @@ export abstract class Keys<T> {
     for (const sibling of siblings) {
       let next: T;
       try {
-        const body = this.input(sibling);
-        next = this.decode(body, sibling, key);
-        inexact = inexactIn(body)?.concat(inexact) ?? inexact;
+        const decoded = this.decode(sibling, key);
+        next = decoded.value;
+        inexact = decoded.inexact.concat(inexact);
       } catch (cause) {
         throw cause instanceof ConflictError ? cause : this.undecodable(`a value of '${key}'`, cause);
       }
@@ -281,7 +276,7 @@ export abstract class Keys<T> {
     if (status === 304) throw new CoterieError("http-304", `'${key}' matches the header If-None-Match`, status);
     if (status !== 300) return [{ body, contentType: headers["content-type"], expiresAt: headers["coterie-expires"] }];
     try {
-      return parseDocument<{ siblings: Sibling[] }>(text.decode(body)).siblings.filter(({ deleted }) => !deleted);
+      return parseDocument<{ siblings: Sibling[] }>(body).siblings.filter(({ deleted }) => !deleted);
     } catch (cause) {
       throw this.undecodable(`a value of '${key}'`, cause);
     }

@@ -1,12 +1,12 @@
 import { createHash, randomUUID } from "node:crypto";
 import { invalid, record, rejectUnknown } from "./arguments.js";
-import { failOnAccess, parseDocument, type Sibling } from "./documents.js";
+import { bytesOf, failOnAccess, parseOutline, type Sibling } from "./documents.js";
 import { ConflictError } from "./errors.js";
 import { splitExpiry, type WriteOptions } from "./expiry.js";
 import { CONTEXT, isVersioned, Keys, PARTIAL, REQUEST_ID, type Versioned } from "./keys.js";
-import { inexactIn, inexactNumbers, markParsed, noteInexact } from "./numbers.js";
+import { inexactIn, inexactNumbers, markParsed } from "./numbers.js";
 import { jsonRequest } from "./scope.js";
-import { json, rejectRounded, text } from "./values.js";
+import { type Decoded, json, rejectRounded, text } from "./values.js";
 
 /** Reading a counter or register throws a `DecodeError` if it has an integer that JavaScript would round. */
 export interface MapValue {
@@ -101,25 +101,27 @@ export class MapBucket extends Keys<MapValue> {
     this.reportPartial(lacksOverlap || (reply && PARTIAL in reply.headers));
   }
 
-  protected decode(body: Uint8Array, { contentType, plain }: Sibling, key: string): MapValue {
-    if (contentType !== MAP_TYPE || plain)
+  protected decode(sibling: Sibling, key: string): Decoded<MapValue> {
+    if (sibling.contentType !== MAP_TYPE || sibling.plain)
       throw new ConflictError("conflict", "the key has a plain value, not a map", 409);
-    const source = text.decode(body);
+    const source = sibling.json ?? text.decode(bytesOf(sibling));
     const map = { counters: {}, sets: {}, registers: {}, flags: [], ...JSON.parse(source) };
     const inexact = inexactNumbers(source);
-    if (inexact.length === 0) return map;
-    noteInexact(body, inexact);
+    if (inexact.length === 0) return { value: map, inexact };
     markParsed(map.registers, inexact);
-    const unparsed = parseDocument<Record<string, Record<string, string>>>(source, (_name, depth) => depth === 2);
+    const [outline, fields] = parseOutline<Record<string, Record<string, number>>>(
+      bytesOf(sibling),
+      (_, depth) => depth === 2,
+    );
     for (const section of ["counters", "registers"]) {
-      for (const [name, field] of Object.entries(unparsed[section] ?? {})) {
+      for (const [name, index] of Object.entries(outline[section] ?? {})) {
         try {
-          map[section][name] = json().decode(text.encode(field));
+          map[section][name] = json().decode(text.encode(fields[index] ?? ""));
         } catch (cause) {
           failOnAccess(map[section], name, this.undecodable(`the field '${name}' of '${key}'`, cause));
         }
       }
     }
-    return map;
+    return { value: map, inexact };
   }
 }

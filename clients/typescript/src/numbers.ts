@@ -1,5 +1,5 @@
 /** Strings, member names, punctuation and numbers. */
-export const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*":?|[[\]{},]|-?\d[\d.eE+-]*/g;
+const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*":?|[[\]{},]|-?\d[\d.eE+-]*/g;
 
 /** The significant digits and the exponent, which are equal for 1.50 and 15e-1. */
 function normalize(number: string): string {

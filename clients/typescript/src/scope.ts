@@ -6,7 +6,7 @@ import { parseDocument } from "./documents.js";
 import { CoterieError, hasCode, isOutage } from "./errors.js";
 import type { HeaderFields, Reply } from "./http.js";
 import { backoffMs, type Request, type RetryTimes, type Transport } from "./transport.js";
-import { json, text } from "./values.js";
+import { json } from "./values.js";
 
 /** What every call takes in its last argument. */
 export interface CallOptions {
@@ -89,7 +89,7 @@ export class Scope {
   async json<T>(request: Request, required: keyof T & string): Promise<T> {
     const { status, body } = await this.send(request);
     try {
-      const document = parseDocument<T>(text.decode(body));
+      const document = parseDocument<T>(body);
       if (document[required] === undefined) throw new SyntaxError(`it has no '${required}'`);
       return document;
     } catch (cause) {

@@ -46,24 +46,40 @@ const jsonCodecs = new WeakSet<object>();
 
 export const isJson = (codec: object) => jsonCodecs.has(codec);
 
+/** A value, and the numbers that JavaScript has rounded in it. */
+export interface Decoded<T> {
+  value: T;
+  inexact: string[];
+}
+
+const parsers = new WeakMap<object, (source: string) => Decoded<unknown>>();
+
+/** If the codec decodes with `json()`, returns the function that does the same for a text. */
+export const parserOf = <T>(codec: Codec<T>) =>
+  parsers.get(codec.decode) as ((source: string) => Decoded<T>) | undefined;
+
 export const encodeJson = (value: unknown) => encoder.encode(stringify(value));
 
 /** JSON values. `validate` may check each parsed value, and throw. */
 export function json<T>(validate = (value: unknown) => value as T): Codec<T> {
+  const parse = (source: string): Decoded<T> => {
+    const inexact = inexactNumbers(source);
+    if (inexact.length === 0) return { value: validate(JSON.parse(source)), inexact };
+    const integer = inexact.find((number) => /^-?\d+$/.test(number));
+    if (integer) throw new RangeError(`${integer} exceeds 2^53`);
+    return { value: validate(JSON.parse(source, (_name, member) => markParsed(member, inexact))), inexact };
+  };
   const codec: Codec<T> = {
     contentType: "application/json",
     encode: encodeJson,
     decode(body) {
-      const source = text.decode(body);
-      const inexact = inexactNumbers(source);
-      if (inexact.length === 0) return validate(JSON.parse(source));
-      const integer = inexact.find((number) => /^-?\d+$/.test(number));
-      if (integer) throw new RangeError(`${integer} exceeds 2^53`);
+      const { value, inexact } = parse(text.decode(body));
       noteInexact(body, inexact);
-      return validate(JSON.parse(source, (_name, member) => markParsed(member, inexact)));
+      return value;
     },
   };
   jsonCodecs.add(codec);
+  parsers.set(codec.decode, parse);
   return codec;
 }
 

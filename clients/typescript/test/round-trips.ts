@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { bytes, type Codec, Coterie, DecodeError, json, text } from "coterie-client";
+import { bytes, type Codec, Coterie, DecodeError, json, text, type Versioned } from "coterie-client";
+import { FakeNodes } from "./mock.js";
 
 const SEEDS = Array.from({ length: 1000 }, (_, seed) => seed);
 
@@ -79,6 +80,38 @@ test("JSON is written back unchanged or not at all", async () => {
     assert.deepEqual([`${stored.body}`, stored.type, seed], [original, "application/geo+json", seed]);
   }
   assert.ok(rewritten > SEEDS.length / 3);
+});
+
+test("a value in a range or a batch is read and written back like the value of a get", async () => {
+  const texts = [
+    String.raw`"\\"`,
+    String.raw`{"json":"}\",]","a\"json":[{"json":0}]}`,
+    '{ "a" : 1 , "a" : 2 }',
+    "1.50",
+  ];
+  for (const original of [...texts, ...SEEDS.slice(0, 300).map((seed) => source(picker(seed)))]) {
+    const entry = `{"status":200,"key":"json","siblings":[{"json":${original},"contentType":"application/json"}]}`;
+    const nodes = new FakeNodes(({ method, url, body }) => {
+      if (method === "PUT") return new Response(null, { status: 204, headers: { "coterie-context": encodeURI(body) } });
+      if (url.pathname === "/v1/batch") return `${entry}\n${entry}\n`;
+      return url.search ? `{"keys":[${entry},${entry}]}` : original;
+    }).client();
+    for (const codec of [json(), bytes, { ...json() }] as Codec<unknown>[]) {
+      const bucket = nodes.bucket("b@", { codec });
+      const reads = [
+        () => bucket.get("json"),
+        async () => (await nodes.batch().get(bucket, "a").get(bucket, "json").flush())[1].get(bucket),
+        async () => {
+          const entries = bucket.range("a/");
+          await entries.next();
+          return (await entries.next()).value;
+        },
+      ];
+      const writeBack = (seen: Versioned<unknown>) => bucket.put(seen, structuredClone(seen.value));
+      const [expected, ...others] = await Promise.all(reads.map((read) => read().then(writeBack).catch(String)));
+      assert.deepEqual([others, original], [[expected, expected], original]);
+    }
+  }
 });
 
 test("a value is read back unchanged or not written", () => {
