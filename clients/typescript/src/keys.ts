@@ -354,6 +354,7 @@ export abstract class Keys<T> {
 
   /** Reads the context first, because only a write with a context can be resent. */
   protected async replaceAll(scope: Scope, write: Request): Promise<Reply | undefined> {
+    if (!this.resends || scope.transport.attempts === 1) return this.replaceAtNode(scope, write);
     const { context, lacksPrimaries, lacksOverlap } = await this.readBeforeWrite(scope, write.target);
     try {
       if (!lacksPrimaries) {
@@ -365,6 +366,11 @@ export abstract class Keys<T> {
       // Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
       if (!(error instanceof ConflictError) || error.mayHaveApplied) throw error;
     }
+    return this.replaceAtNode(scope, write);
+  }
+
+  /** Leaves the read to the node. A resend would read again, and could remove newer values. */
+  private async replaceAtNode(scope: Scope, write: Request): Promise<Reply> {
     const reply = await this.send(scope, write, { [OVERWRITE]: "true" }, false);
     const read = reply.headers[PARTIAL_READ];
     if (isMarkedPartial(reply) && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();

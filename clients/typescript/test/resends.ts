@@ -1,7 +1,7 @@
 // What a resend and a repeated call send, against mock nodes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Coterie } from "coterie-client";
+import { type ClientOptions, Coterie, type Options } from "coterie-client";
 import { FakeNodes, mock, VISIT } from "./mock.js";
 
 const SIBLINGS = '{"conflict":"siblings"}';
@@ -33,6 +33,21 @@ test("each write that may be resent has a new id, never that of a default header
   await client.send("PUT", "/v1/kv/b/k");
   await client.send("PUT", "/v1/kv/b/k", { headers });
   assert.equal(lettered(tags), "none none own.7");
+});
+
+test("an overwrite or a delete reads first only if it may be resent", async () => {
+  const sent = async (client: ClientOptions, options: Options) => {
+    const nodes = new FakeNodes(() => new Response(null, { status: 204, headers: { "coterie-context": "seen" } }));
+    const bucket = nodes.client(client).bucket<number>("b", options);
+    await bucket.overwrite("k", 1);
+    await bucket.delete("k");
+    return nodes.requests.map(
+      ({ method, headers }) => method + (headers.get("coterie-overwrite") === "true" ? "!" : ""),
+    );
+  };
+  assert.deepEqual(await sent({}, {}), ["HEAD", "PUT", "HEAD", "DELETE"]);
+  assert.deepEqual(await sent({}, { resend: false }), ["PUT!", "DELETE!"]);
+  assert.deepEqual(await sent({ attempts: 1 }, {}), ["PUT!", "DELETE!"]);
 });
 
 test("the number rises only after an unknown outcome, of a whole part or of its lines", async (context) => {
