@@ -11,7 +11,7 @@ import {
   utf8Of,
 } from "./documents.js";
 import { DecodeError } from "./errors.js";
-import { segment } from "./escaping.js";
+import { octets, segment } from "./escaping.js";
 import { type Expiry, expiryFields, latestExpiry, splitExpiry, type WriteOptions } from "./expiry.js";
 import type { HeaderFields, Reply } from "./http.js";
 import { Keys, OVERLAP, PARTIAL, REQUEST_ID, requireVersioned, type Versioned, type WritePolicy } from "./keys.js";
@@ -205,12 +205,8 @@ export class StrongBucket<T> extends Values<T> {
     const { ttl, expiresAt, ...call } = others;
     const scope = this.scope.begin(call);
     const name = this.keyFields(key);
-    const octets = segment("the key", key).replace(/%(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
-    const recorded = recordName(
-      scope,
-      Buffer.from(`update\n${this.name}\n${octets.length}\n${octets}`, "latin1"),
-      once,
-    );
+    const raw = octets(segment("the key", key));
+    const recorded = recordName(scope, Buffer.from(`update\n${this.name}\n${raw.length}\n${raw}`, "latin1"), once);
     const body = async (attempt: Attempt) => {
       const first = attempt.entry(recorded);
       const seen = this.merged(key, siblingsOf(first.version ? first : attempt.entry(name)));

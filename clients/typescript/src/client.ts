@@ -7,6 +7,7 @@ import { cleanupOptions, type Lease } from "./lease.js";
 import { Acquisition, type LockOptions } from "./locks.js";
 import { MapBucket } from "./maps.js";
 import { Node, NodeSelector } from "./nodes.js";
+import { Router } from "./routing.js";
 import { type CallOptions, defaultHeaders, jsonRequest, Scope } from "./scope.js";
 import { type SendOptions, send } from "./send.js";
 import type { TlsOptions } from "./tls.js";
@@ -32,6 +33,8 @@ export interface ClientOptions {
   /** The region in which the client stays. The default is that of the first ready node. */
   region?: string | undefined;
   failOverToOtherRegions?: boolean;
+  /** Sends a request to a replica of its key, at that member's own address. The default is true without `fetch`. */
+  directRouting?: boolean;
   /** Further headers for every request. */
   headers?: Record<string, string>;
   tls?: TlsOptions;
@@ -113,28 +116,34 @@ export class Coterie {
       headers,
       tls,
       fetch = tls || globalThis.fetch === originalFetch ? undefined : globalThis.fetch,
+      directRouting = !fetch,
       ...unknown
     } = record(options, "the argument after the URL or the array of URLs");
     const { ca, cert, key, ...unknownTls } = record(tls ?? {}, "tls");
     rejectUnknown({ ...unknown, ...unknownTls });
     requireIntegers({ timeoutMs, attempts, maxConnections });
     if (typeof (region ?? "") !== "string") throw invalid("region", region, "a string");
+    if (typeof directRouting !== "boolean") throw invalid("directRouting", directRouting, "true or false");
     if (fetch) requireFunction("fetch", fetch);
     if (fetch && tls) throw new TypeError("the options fetch and tls cannot be combined");
     if (token && (typeof token !== "string" || !/^[!-~]+$/.test(token.trim()))) {
       throw new TypeError("the access token must consist of visible ASCII characters");
     }
+    const connector = (url: string) => (fetch ? fetchConnector(url, fetch) : httpConnector(url, tls ?? {}));
     const nodes = [urls].flat().map((url) => {
       if (typeof url !== "string" || !/^https?:\/\/[^\s,?#@]+$/.test(url) || !URL.canParse(url)) {
         throw invalid("the URL", url, "a string like http://HOST:PORT or https://HOST:PORT, or an array of them");
       }
       const base = url.replace(/\/$/, "");
-      return new Node(base, fetch ? fetchConnector(base, fetch) : httpConnector(base, tls ?? {}));
+      return new Node(base, connector(base));
     });
     if (nodes.length === 0) throw new TypeError("at least one URL is required");
     const selector = new NodeSelector(nodes, region, failOverToOtherRegions, maxConnections);
+    // Only a proxy has a path prefix.
+    const routes = directRouting && nodes.every(({ url }) => new URL(url).pathname === "/");
+    const router = routes ? new Router(selector, connector, maxConnections) : undefined;
     const shared = { ...defaultHeaders(headers), ...(token && { authorization: `Bearer ${token.trim()}` }) };
-    this.scope = new Scope(new Transport(selector, shared, timeoutMs, attempts, maxConnections));
+    this.scope = new Scope(new Transport(selector, router, shared, timeoutMs, attempts, maxConnections));
   }
 
   /** A view with further headers, which shares this client's connections. */

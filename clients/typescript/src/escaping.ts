@@ -29,6 +29,11 @@ export function segment(what: string, name: string): string {
   return escapeKey(what, name).replace(/[^%]+/g, encodeURIComponent);
 }
 
+/** Returns one character for each byte of an escaped text. */
+export function octets(escaped: string): string {
+  return escaped.replace(/%(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+}
+
 export function query(parameters: Record<string, string | number | boolean | undefined>): string {
   return Object.entries(parameters)
     .flatMap(([name, value]) => (value === undefined ? [] : `${name}=${encodeURIComponent(value)}`))

@@ -1,5 +1,6 @@
 import { Agent, request } from "node:http";
 import { Agent as TlsAgent } from "node:https";
+import type { Socket } from "node:net";
 import { urlToHttpOptions } from "node:url";
 import { invalid } from "./arguments.js";
 import { checkTls, isCertificateError, type TlsOptions } from "./tls.js";
@@ -20,6 +21,8 @@ export interface Message {
   target: string;
   headers?: HeaderFields;
   body?: Uint8Array;
+  /** No call waits for it, so it must not keep the process running. */
+  isBackground?: boolean;
 }
 
 /** A request in flight. */
@@ -35,6 +38,8 @@ export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 /** As in `fetch`. A write on a connection that has died meanwhile would have an unknown outcome. */
 const IDLE_TIMEOUT_MS = 4000;
+/** Node.js cannot exit while a socket connects, so a background request soon gives up an address that is silent. */
+const BACKGROUND_CONNECT_TIMEOUT_MS = 250;
 /** A context can exceed the default of Node.js. */
 const MAX_HEADER_BYTES = 65_536;
 const USER_AGENT = { "user-agent": `coterie-typescript/${VERSION}` };
@@ -46,7 +51,7 @@ export function httpConnector(url: string, tls: TlsOptions): Connector {
   const isSecure = protocol === "https:";
   if (isSecure) checkTls(tls);
   const agent = new (isSecure ? TlsAgent : Agent)({ ...(tls as object), keepAlive: true, timeout: IDLE_TIMEOUT_MS });
-  return ({ method, target, headers, body }, done) => {
+  return ({ method, target, headers, body, isBackground }, done) => {
     const path = prefix + target;
     const outgoing = request({
       protocol,
@@ -58,6 +63,7 @@ export function httpConnector(url: string, tls: TlsOptions): Connector {
       headers: Object.assign({}, USER_AGENT, headers),
       maxHeaderSize: MAX_HEADER_BYTES,
     });
+    if (isBackground) outgoing.on("socket", moveToBackground);
     let isConnected = outgoing.reusedSocket;
     if (!isConnected) {
       outgoing.on("socket", (socket) => {
@@ -78,6 +84,17 @@ export function httpConnector(url: string, tls: TlsOptions): Connector {
     outgoing.end(body);
     return { wasSent: () => isConnected, abort: () => outgoing.destroy() };
   };
+}
+
+/** The agent undoes this when it reuses the socket. */
+function moveToBackground(socket: Socket): void {
+  socket.unref();
+  if (!socket.connecting) return;
+  // A host name with several addresses gets a new handle for each.
+  socket.once("connect", () => socket.unref());
+  const giveUp = () => socket.connecting && socket.destroy(new Error("no connection in time"));
+  // A busy event loop runs timers before it notices that the socket has connected.
+  setTimeout(() => setImmediate(giveUp), BACKGROUND_CONNECT_TIMEOUT_MS).unref();
 }
 
 /** Codecs may use the result's `buffer`, which `Buffer.concat` would share with other data. */

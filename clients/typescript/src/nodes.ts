@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 import { isTransient } from "./errors.js";
-import { type Connector, isReply, type Reply } from "./http.js";
+import { type Connector, isReply, type Message, type Reply } from "./http.js";
 
 const PROBE_TIMEOUT_MS = 3000;
 export const PROBE_INTERVAL_MS = 1000;
@@ -32,6 +32,7 @@ export class Node {
   isReady = true;
   /** Why the last probe got no response. */
   probeFailure: Error | undefined;
+  respondedAt = -Infinity;
   private silentSince = Infinity;
   private probedAt = -Infinity;
   private probing: Promise<void> | undefined;
@@ -59,6 +60,7 @@ export class Node {
 
   /** A missing header proves nothing, because the response may come from a proxy. */
   onResponse(reply: Reply): void {
+    this.respondedAt = performance.now();
     this.silentSince = Infinity;
     this.isSick ||= reportsSickness(reply);
   }
@@ -67,24 +69,30 @@ export class Node {
     if (performance.now() - this.probedAt >= intervalMs) void this.probe();
   }
 
-  probe(): Promise<void> {
-    this.probing ??= this.runProbe();
+  probe(isBackground = false): Promise<void> {
+    this.probing ??= this.runProbe(isBackground);
     return this.probing;
   }
 
-  /** It never rejects, because most probes run in the background. */
-  private async runProbe(): Promise<void> {
-    this.probedAt = performance.now();
-    this.silentSince = Math.min(this.silentSince, this.probedAt);
+  /** Makes one attempt with a short timeout. It never rejects, because most probes run in the background. */
+  async request(message: Message): Promise<Reply | Error> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const reply = await new Promise<Reply | Error>((resolve) => {
-      const exchange = this.connect({ method: "GET", target: "/health/ready" }, resolve);
+      const exchange = this.connect(message, resolve);
       timer = setTimeout(() => {
         resolve(new Error("no response in time"));
         exchange.abort();
       }, PROBE_TIMEOUT_MS);
+      if (message.isBackground) timer.unref();
     }).catch((error: Error) => error);
     clearTimeout(timer);
+    return reply;
+  }
+
+  private async runProbe(isBackground: boolean): Promise<void> {
+    this.probedAt = performance.now();
+    this.silentSince = Math.min(this.silentSince, this.probedAt);
+    const reply = await this.request({ method: "GET", target: "/health/ready", isBackground });
     this.probing = undefined;
     this.probeFailure = isReply(reply) ? undefined : reply;
     // A node that is not ready names its region only if it accepts requests.
@@ -100,36 +108,42 @@ export class Node {
   }
 }
 
-/** Chooses the node for each attempt. Requests start the probes, so an idle client sends nothing. */
+/** Chooses among the given URLs. Requests start the probes, so an idle client sends nothing. */
 export class NodeSelector {
-  readonly usesProbes: boolean;
+  /** Probes and hedging are of no use without a choice of nodes. */
+  usesProbes: boolean;
   private firstUsed: Node | undefined;
   private hasWarned = false;
 
   constructor(
-    private readonly nodes: Node[],
+    readonly given: Node[],
     private readonly region: string | undefined,
     private readonly failsOver: boolean,
     private readonly maxConnections: number,
   ) {
-    this.usesProbes = nodes.length > 1 || region !== undefined;
+    this.usesProbes = given.length > 1 || region !== undefined;
+    if (!this.usesProbes) this.firstUsed = given[0];
+  }
+
+  get ownRegion(): string | undefined {
+    return this.region ?? this.firstUsed?.region;
   }
 
   /** Returns the best node, even if it is down, or nothing if all are in other regions. */
   choose(turn: number, tried: Node[]): Node | undefined {
-    if (!this.usesProbes) return this.nodes[0];
-    for (const node of this.nodes) {
+    if (!this.usesProbes) return this.given[0];
+    for (const node of this.given) {
       if (node.hasFailed || node.isSuspect) node.probeAtMostEvery(PROBE_INTERVAL_MS);
       else if (!node.region) node.probeAtMostEvery(REGION_PROBE_INTERVAL_MS);
     }
     if (!this.region && !this.firstUsed) {
-      const first = this.nodes.find((node) => !node.hasFailed);
+      const first = this.given.find((node) => !node.hasFailed);
       if (first && !first.isIdentified) return first;
       this.firstUsed = first;
     }
-    const local = this.nodes.filter((node) => !this.isRemote(node));
-    const allowed = this.failsOver ? this.nodes : local;
-    if (allowed.length < this.nodes.length && !this.region && !this.hasWarned) {
+    const local = this.given.filter((node) => !this.isRemote(node));
+    const allowed = this.failsOver ? this.given : local;
+    if (allowed.length < this.given.length && !this.region && !this.hasWarned) {
       this.hasWarned = true;
       console.warn(`coterie: ${this.describeRegions()}; set region or failOverToOtherRegions`);
     }
@@ -148,12 +162,12 @@ export class NodeSelector {
   }
 
   describeRegions(): string {
-    const remote = this.nodes.filter((node) => this.isRemote(node)).map((node) => `${node.url} is in '${node.region}'`);
-    return `only the region '${this.region ?? this.firstUsed?.region}' is used, but ${remote.join(", ")}`;
+    const remote = this.given.filter((node) => this.isRemote(node)).map((node) => `${node.url} is in '${node.region}'`);
+    return `only the region '${this.ownRegion}' is used, but ${remote.join(", ")}`;
   }
 
   private isRemote(node: Node): boolean {
-    const own = this.region ?? this.firstUsed?.region;
+    const own = this.ownRegion;
     return own !== undefined && node.region !== undefined && node.region !== own;
   }
 }

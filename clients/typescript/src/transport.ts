@@ -12,6 +12,7 @@ import {
 } from "./errors.js";
 import { type Exchange, type HeaderFields, isReply, type Message, type Reply } from "./http.js";
 import { HedgeBudget, type Node, type NodeSelector, PROBE_INTERVAL_MS } from "./nodes.js";
+import { Member, type Router } from "./routing.js";
 import { isCertificateError } from "./tls.js";
 
 /** Half of the time for which the cluster deduplicates request ids. */
@@ -60,6 +61,7 @@ export class Transport {
 
   constructor(
     readonly nodes: NodeSelector,
+    readonly router: Router | undefined,
     headers: HeaderFields,
     readonly timeoutMs: number,
     readonly attempts: number,
@@ -70,6 +72,12 @@ export class Transport {
 
   header(name: string): string | undefined {
     return this.#headers[name];
+  }
+
+  /** The client's own headers, with the access token of a request. */
+  accessHeaders({ authorization }: HeaderFields): HeaderFields {
+    const own = Object.entries(this.#headers).filter(([name]) => !name.startsWith("coterie-"));
+    return { ...Object.fromEntries(own), ...(authorization && { authorization }) };
   }
 
   /** Returns a successful response, a 304, or the 404 of a key that may be missing. */
@@ -110,6 +118,7 @@ interface Attempt {
 /** One request across all its attempts. A slow attempt without a tag may get a second one beside it, called a hedge. */
 class Call {
   private readonly nodes: NodeSelector;
+  private readonly router: Router | undefined;
   private readonly isRead: boolean;
   private readonly isKeyRead: boolean;
   private readonly timeoutMs: number;
@@ -121,6 +130,8 @@ class Call {
   private readonly notBefore: RetryTimes;
   private readonly failures: Record<string, string> = {};
   private hasUnknownOutcome = false;
+  /** A discovered address whose rejection the given URLs have to confirm. */
+  private rejectedBy: Member | undefined;
   private mayResend: boolean;
   private resendLookup: Promise<void> | undefined;
   private lookupEnd: AbortController | undefined;
@@ -135,6 +146,8 @@ class Call {
   ) {
     const { method, body, timeoutMs = transport.timeoutMs, waitMs = 0 } = request;
     this.nodes = transport.nodes;
+    const namesDestination = "host" in headers || "coterie-cluster" in headers || "proxy-authorization" in headers;
+    this.router = request.waitMs === undefined && !namesDestination ? transport.router : undefined;
     this.notBefore = request.notBefore ?? {};
     this.isRead = request.isRead || method === "GET" || method === "HEAD";
     this.isKeyRead = this.isRead && request.mayBeMissing === true && waitMs === 0;
@@ -155,13 +168,16 @@ class Call {
     try {
       for (;;) {
         const result = await this.attempt();
-        if (!(result instanceof CoterieError)) return result;
+        if (!(result instanceof CoterieError)) {
+          this.rejectedBy?.suspend();
+          return result;
+        }
         if (!this.hasAttemptsLeft()) throw result;
         if (this.mayHaveApplied) {
           await this.waitFor(this.lookUpResend(), this.endsAt);
           if (!this.mayResend || !this.hasAttemptsLeft()) throw result;
         }
-        await this.pause(backoffMs(this.tried.length));
+        if (!(this.tried.at(-1) instanceof Member)) await this.pause(backoffMs(this.tried.length));
       }
     } finally {
       for (const attempt of this.running) this.abort(attempt);
@@ -174,7 +190,7 @@ class Call {
     this.deadline.check(this.mayHaveApplied);
     let endsAt = this.attemptEnd();
     const probed: Node[] = [];
-    let node = this.nodes.choose(this.turn, this.tried);
+    let node = this.firstReplica() ?? this.nodes.choose(this.turn, this.tried);
     while (node && this.nodes.usesProbes && !node.isIdentified && !probed.includes(node)) {
       probed.push(node);
       if (!(await this.waitFor(node.probe(), endsAt))) return this.skip(node, new Error("no response in time"));
@@ -202,6 +218,15 @@ class Call {
         ...this.running.map((each) => (each.result ? 0 : each.endsAt - performance.now())),
       );
     }
+  }
+
+  /** Only the first attempt is routed, so that the given URLs decide every call that it fails. */
+  private firstReplica(): Node | undefined {
+    if (this.tried.length > 0) return undefined;
+    const isRepeatable = this.isRead || (this.mayResend && this.transport.attempts > 1);
+    const replica = this.router?.replicaFor(this.request.target, isRepeatable);
+    if (replica instanceof Member) this.endsAt += this.timeoutMs;
+    return replica;
   }
 
   private start(node: Node, endsAt: number): Attempt {
@@ -267,6 +292,7 @@ class Call {
     if (!isReply(reply)) return this.onFailure(node, reply, exchange.wasSent());
     node.onResponse(reply);
     if (this.isKeyRead) this.transport.hedges.onRead(performance.now() - startedAt);
+    this.router?.onResponse(reply, () => this.transport.accessHeaders(this.headers));
     const { status, headers, body } = reply;
     if ((status >= 200 && status <= 300) || (status === 304 && this.headers["if-none-match"])) return reply;
     const fields = problemFields(body);
@@ -274,6 +300,12 @@ class Call {
     const namesKey = fields.type === "urn:coterie:problem:not-found" && "key" in fields;
     if (status === 404 && this.request.mayBeMissing && (namesKey || headers["coterie-coordinator"])) return reply;
     const error = problem(status, fields, this.isRead, this.mayHaveApplied);
+    const isForeign = !fields.type && this.request.method !== "HEAD";
+    if (node instanceof Member && (status === 401 || status === 403 || isForeign)) {
+      this.rejectedBy = node;
+      if (isUnknownOutcome(status, fields)) this.onUnknownOutcome();
+      return error;
+    }
     if (status >= 500 && this.nodes.usesProbes) node.probeAtMostEvery(CHECK_INTERVAL_MS);
     const retryAfterMs = 1000 * Number(headers["retry-after"]);
     const pauseMs = Math.min(retryAfterMs, MAX_RETRY_AFTER_MS);
@@ -351,7 +383,10 @@ class Call {
 
   private hasAttemptsLeft(): boolean {
     const retryUntil = Math.min(this.endsAt, this.startedAt + MAX_RETRY_WINDOW_MS);
-    return this.tried.length < this.transport.attempts && performance.now() < retryUntil;
+    const { attempts } = this.transport;
+    // An attempt at a discovered address is an extra one, but a limit of one attempt also forbids a resend.
+    const extra = this.tried[0] instanceof Member && (attempts > 1 || !this.mayHaveApplied) ? 1 : 0;
+    return this.tried.length < attempts + extra && performance.now() < retryUntil;
   }
 
   private retryInMs(node: Node): number {

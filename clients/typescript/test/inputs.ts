@@ -45,6 +45,7 @@ await assert.rejects(client.snapshot(["k" as never]), /a key is 'k'/);
 assert.throws(() => client.maps("b", { n: 0 }), /n is 0/);
 assert.throws(() => client.maps("b", { quorum: "all" as never }), /quorum is 'all'/);
 assert.throws(() => new Coterie(url, { region: 1 as never }), /region is 1/);
+assert.throws(() => new Coterie(url, { directRouting: "no" as never }), /directRouting is 'no'/);
 assert.throws(() => new Coterie(url, { headers: { "a b": "c" } }), /name is 'a b'/);
 assert.throws(() => client.withHeaders({ a: "b\nc" }), /the header 'a'/);
 

@@ -278,6 +278,7 @@ class ClientScenariosTest {
                 "endings.js",
                 "memory.js",
                 "resends.js",
+                "routing.js",
                 "waiting.js"
             })
     void aClientsOwnTestsPass(String program) {

@@ -1,0 +1,177 @@
+import { performance } from "node:perf_hooks";
+import { type Connector, type HeaderFields, isReply, type Reply } from "./http.js";
+import { Node, type NodeSelector, PROBE_INTERVAL_MS } from "./nodes.js";
+import { partitionOf } from "./placement.js";
+
+const CLUSTER = "coterie-cluster";
+const REFRESH_INTERVAL_MS = 10_000;
+const MIN_REFRESH_INTERVAL_MS = 1000;
+/** The given URLs may have been moved to another cluster, so a ring is used only while they confirm it. */
+const MAX_RING_AGE_MS = 60_000;
+const MAX_RETRY_DELAY_MS = 300_000;
+
+/** An address or the ring may be permanently out of reach, as behind a proxy. */
+const retryDelayMs = (failures: number) => Math.min(250 * 4 ** failures, MAX_RETRY_DELAY_MS);
+
+interface ClusterDocument {
+  cluster: string;
+  epoch: number;
+  members: { id: string; http?: string | null; region: string; state: string }[];
+}
+
+interface RingDocument {
+  epoch: number;
+  partitions: { preferenceList: string[] }[];
+}
+
+/** A member at its own address, which the application has not given. Another cluster may use it now or later. */
+export class Member extends Node {
+  private failures = 0;
+  private retryAt = 0;
+
+  constructor(
+    url: string,
+    connect: Connector,
+    readonly cluster: string,
+  ) {
+    super(url, (message, done) => {
+      const { method, target, body, isBackground } = message;
+      const headers = Object.assign({ [CLUSTER]: cluster }, message.headers);
+      return connect({ method, target, headers, body, isBackground }, done);
+    });
+  }
+
+  /** A node names its region only if it is in the cluster that the probe names. */
+  get isConfirmed(): boolean {
+    return this.region !== undefined;
+  }
+
+  /** No call waits for a member's probe. */
+  override probe(): Promise<void> {
+    return super.probe(true);
+  }
+
+  async confirm(): Promise<void> {
+    if (this.isConfirmed || performance.now() < this.retryAt) return;
+    await this.probe();
+    if (!this.isConfirmed) this.retryAt = performance.now() + retryDelayMs(++this.failures);
+  }
+
+  /** For a member that has rejected what the given URLs accept, as when a proxy adds the credentials. */
+  suspend(): void {
+    if (this.isConfirmed) this.retryAt = performance.now() + retryDelayMs(++this.failures);
+    this.region = undefined;
+  }
+}
+
+/**
+ * Finds a replica for a request (DeCandia et al., "Dynamo", SOSP 2007, §6.4). Responses start the discovery of the
+ * ring and the members in the background. A node routes each request by its own ring, so a stale copy only costs a hop.
+ */
+export class Router {
+  private members = new Map<string, Member>();
+  private replicasByPartition: Node[][] = [];
+  private ring: RingDocument | undefined;
+  /** The cluster and the region that `ring` is for. */
+  private ringScope = "";
+  private fetchedAt = -Infinity;
+  private refreshedAt = -Infinity;
+  private isRefreshing = false;
+  /** The consecutive refreshes that have found nothing to route to. */
+  private failures = 0;
+
+  constructor(
+    private readonly nodes: NodeSelector,
+    private readonly connector: (url: string) => Connector,
+    private readonly maxConnections: number,
+  ) {}
+
+  /** The first healthy replica, which is a primary for every N, and the proposer of a strong key. */
+  replicaFor(target: string, isRepeatable: boolean): Node | undefined {
+    const now = performance.now();
+    if (now - this.fetchedAt > MAX_RING_AGE_MS) return undefined;
+    const partition = partitionOf(target, this.replicasByPartition.length);
+    if (partition === undefined) return undefined;
+    for (const node of this.replicasByPartition[partition] ?? []) {
+      if (node instanceof Member && !node.isConfirmed) continue;
+      // A member that has frozen unnoticed would fail the write, whereas a node probes a replica before it forwards.
+      const isRisky = !isRepeatable && node instanceof Member && now - node.respondedAt >= PROBE_INTERVAL_MS;
+      if (node.hasFailed || node.isSuspect || isRisky) node.probeAtMostEvery(PROBE_INTERVAL_MS);
+      // An unresponsive node must not occupy all connections, but a popular key needs more than an equal share.
+      else if (node.region === this.nodes.ownRegion && node.inFlight < this.maxConnections / 2) return node;
+    }
+    return undefined;
+  }
+
+  /** `headers` returns those of the request that the cluster may require for access. */
+  onResponse({ headers: fields }: Reply, headers: () => HeaderFields): void {
+    const epoch = fields["coterie-epoch"];
+    const isStrongKey = "coterie-version" in fields && !("coterie-context" in fields);
+    // Only a node's response for a key shows that routing is of use. That for a strong key has no epoch.
+    if (this.isRefreshing || (epoch === undefined && !isStrongKey)) return;
+    const isStale = epoch !== undefined && Number(epoch) !== this.ring?.epoch;
+    const usualMs = isStale ? MIN_REFRESH_INTERVAL_MS : REFRESH_INTERVAL_MS;
+    if (performance.now() - this.refreshedAt < (this.failures > 0 ? retryDelayMs(this.failures) : usualMs)) return;
+    this.isRefreshing = true;
+    // Without a ring, requests go to the given URLs, so no failure concerns the caller.
+    void this.refresh(headers())
+      .catch(() => false)
+      .then((canRoute) => {
+        this.failures = canRoute ? 0 : this.failures + 1;
+        this.refreshedAt = performance.now();
+        this.isRefreshing = false;
+      });
+  }
+
+  /** Returns whether any replica can be used. */
+  private async refresh(headers: HeaderFields): Promise<boolean> {
+    const source = this.nodes.choose(0, []);
+    if (!source) return false;
+    if (!this.nodes.usesProbes) await source.probe(true);
+    const region = this.nodes.ownRegion;
+    if (region === undefined) return false;
+    const { cluster, epoch, members } = await fetchDocument<ClusterDocument>(source, "/v1/cluster", headers);
+    const local = members.filter((member) => member.region === region && member.state !== "removed");
+    const scope = `${cluster} ${region}`;
+    if (this.ring?.epoch !== epoch || this.ringScope !== scope) {
+      const query = members.every((member) => member.region === region) ? "" : `?region=${encodeURIComponent(region)}`;
+      this.ring = await fetchDocument<RingDocument>(source, `/v1/cluster/ring${query}`, {
+        ...headers,
+        [CLUSTER]: cluster,
+      });
+      this.ringScope = scope;
+    }
+    const byId = new Map(local.map(({ id, http }) => [id, this.nodeAt(http ?? "", cluster)]));
+    const found = [...byId.values()].filter((node) => node instanceof Member);
+    this.members = new Map(found.map((member) => [member.url, member]));
+    this.replicasByPartition = this.ring.partitions.map(({ preferenceList }) =>
+      preferenceList.flatMap((id) => byId.get(id) ?? []),
+    );
+    this.fetchedAt = performance.now();
+    await Promise.all(
+      found.map(async (member) => {
+        await member.confirm();
+        // A single URL now has alternatives, so its health matters.
+        this.nodes.usesProbes ||= member.isConfirmed;
+      }),
+    );
+    const canRoute = this.nodes.usesProbes && [...byId.values()].some((node) => node?.region === region);
+    if (!canRoute) this.fetchedAt = -Infinity;
+    return canRoute;
+  }
+
+  private nodeAt(address: string, cluster: string): Node | undefined {
+    const { given } = this.nodes;
+    const url = `${given.some((node) => node.url.startsWith("https:")) ? "https" : "http"}://${address}`;
+    if (!/^[^\s/?#@]+$/.test(address) || !URL.canParse(url)) return undefined;
+    const known = this.members.get(url);
+    if (known?.cluster === cluster) return known;
+    return given.find((node) => node.url === url) ?? new Member(url, this.connector(url), cluster);
+  }
+}
+
+async function fetchDocument<T>(node: Node, target: string, headers: HeaderFields): Promise<T> {
+  const reply = await node.request({ method: "GET", target, headers, isBackground: true });
+  if (!isReply(reply) || reply.status !== 200) throw new Error(`cannot read ${target}`);
+  return JSON.parse(new TextDecoder().decode(reply.body));
+}

@@ -1,0 +1,331 @@
+// Which node gets a request. Most tests have a mock cluster behind the option `fetch`, and control the clock.
+import assert from "node:assert/strict";
+import { execFile, execFileSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import type { RequestListener } from "node:http";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { type TestContext, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { promisify } from "node:util";
+import { type ClientOptions, Coterie } from "coterie-client";
+import { FakeNodes, type FakeRequest, mock, VISIT } from "./mock.js";
+
+const NODE = process.env.NODE1 ?? "";
+const GIVEN = "1";
+
+const problem = (status: number, code: string) => Response.json({ type: `urn:coterie:problem:${code}` }, { status });
+const refused = () => {
+  throw Object.assign(new Error("refused"), { syscall: "connect" });
+};
+
+/** A member's id is its port on loopback. */
+class Cluster {
+  id = "first";
+  epoch = 1;
+  ring = [["2", "3"]];
+  regions: Record<string, string> = {};
+  /** What a port does instead of responding like a healthy member. */
+  faults: Record<string, (request: FakeRequest) => Response | undefined> = {};
+  nowMs = 0;
+  readonly nodes = new FakeNodes((request) => (this.faults[request.url.port] ?? this.respond)(request));
+
+  readonly respond = ({ url, headers }: Pick<FakeRequest, "url" | "headers">): Response => {
+    const { id: cluster, epoch, ring } = this;
+    const regionOf = (id: string) => this.regions[id] ?? "east";
+    if ((headers.get("coterie-cluster") ?? cluster) !== cluster) return problem(503, "not-ready");
+    switch (url.pathname) {
+      case "/health/ready":
+        return Response.json({}, { headers: { "coterie-region": regionOf(url.port) } });
+      case "/v1/cluster": {
+        const members = [...new Set(ring.flat())].map((id) => ({ id, http: `127.0.0.1:${id}`, region: regionOf(id) }));
+        return Response.json({ cluster, epoch, members });
+      }
+      case "/v1/cluster/ring":
+        return Response.json({ epoch, partitions: ring.map((preferenceList) => ({ preferenceList })) });
+      default:
+        return Response.json({ keys: [], conflict: "siblings" }, { headers: { "coterie-epoch": `${epoch}` } });
+    }
+  };
+
+  /** Stops the clock, and returns a client that has had one response. */
+  async client(context: TestContext, options: ClientOptions = {}, urls = 1): Promise<Coterie> {
+    context.mock.method(performance, "now", () => this.nowMs);
+    const client = this.nodes.client({ directRouting: true, token: "secret", ...options }, urls);
+    await this.ports(() => client.bucket("b").get("k"));
+    return client;
+  }
+
+  /** The ports that get the call's requests for keys. Afterwards, all background requests have ended. */
+  async ports(call: () => Promise<unknown>): Promise<string> {
+    const start = this.nodes.requests.length;
+    await call();
+    for (let count = -1; count < this.nodes.requests.length; ) {
+      count = this.nodes.requests.length;
+      await setImmediate();
+    }
+    const requests = this.nodes.requests.slice(start).filter(({ url }) => /^\/v1\/(kv|strong)\//.test(url.pathname));
+    return requests.map(({ url }) => url.port).join();
+  }
+
+  get = (client: Coterie) => this.ports(() => client.bucket("b").get("k"));
+  sentTo = (port: string) => this.nodes.requests.filter(({ url }) => url.port === port);
+}
+
+/** Returns the number of partitions of the real cluster, and the partition of each key. */
+async function partitionsAtNode(names: [string, string][]): Promise<[number, number[]]> {
+  const node = new Coterie(NODE, { timeoutMs: 60_000 });
+  const read = async (target: string) => (await (await node.send("GET", target)).json()) as Record<string, number>;
+  const partitions = [];
+  for (const [bucket, key] of names) {
+    const escaped = key.split("\udcff").map(encodeURIComponent).join("%FF");
+    partitions.push((await read(`/v1/cluster/preference-list?bucket=${bucket}&key=${escaped}`)).partition);
+  }
+  return [(await read("/v1/cluster")).partitions, partitions];
+}
+
+test("keys and collections are placed as a node places them", async (context) => {
+  const keys = Array.from({ length: 70 }, (_, length) => "kéy-+ %2F?&".repeat(7).slice(0, length + 1));
+  keys.push("😀/a", "a\udcff/b", "/a", "a/", "a/b/c", ...keys.map((key) => `${key}/item`));
+  const names = ["plain", "rows@"].flatMap((bucket) => keys.map((key): [string, string] => [bucket, key]));
+  const [count, partitions] = await partitionsAtNode(names);
+  const cluster = new Cluster();
+  cluster.ring = Array.from({ length: count }, (_, partition) => [`${10_000 + partition}`]);
+  const client = await cluster.client(context);
+  for (const [index, [bucket, key]] of names.entries()) {
+    const isCollection = bucket.endsWith("@") && key.includes("/");
+    const ports = await cluster.ports(async () => {
+      await client.bucket(bucket).get(key);
+      await client.strongBucket(bucket).overwrite(key, 1);
+      await client.bucket(bucket).range(key).next();
+    });
+    const replica = 10_000 + partitions[index];
+    assert.equal(ports, `${replica},${replica},${isCollection ? replica : GIVEN}`, `${bucket}/${key}`);
+  }
+});
+
+test("a client with one URL comes to use the other members of a real cluster", { timeout: 120_000 }, async () => {
+  const client = new Coterie(NODE, { timeoutMs: 60_000 });
+  const coordinators = new Set();
+  for (let key = 0; coordinators.size < 3; key++) {
+    const response = await client.send("GET", `/v1/kv/routed@?values=true&prefix=${key}/`);
+    coordinators.add(response.headers.get("coterie-coordinator"));
+  }
+});
+
+test("a member gets the token only after its probe, and always the cluster's id", async (context) => {
+  const cluster = new Cluster();
+  assert.equal(await cluster.get(await cluster.client(context)), "2");
+  assert.deepEqual(
+    cluster
+      .sentTo("2")
+      .map(({ url, headers }) => [url.pathname, headers.get("coterie-cluster"), headers.get("authorization")]),
+    [
+      ["/health/ready", "first", null],
+      ["/v1/kv/b/k", "first", "Bearer secret"],
+    ],
+  );
+});
+
+for (const [name, fault] of Object.entries({
+  unreachable: refused,
+  "in another cluster": () => problem(503, "not-ready"),
+  "no node": () => new Response("<html>"),
+})) {
+  test(`an address that is ${name} gets only rare probes`, async (context) => {
+    const cluster = new Cluster();
+    cluster.faults = { 2: fault, 3: fault };
+    const client = await cluster.client(context);
+    for (; cluster.nowMs < 600_000; cluster.nowMs += 1000) assert.equal(await cluster.get(client), GIVEN);
+    assert.deepEqual(
+      cluster.sentTo("2").map(({ url, headers }) => [url.pathname, headers.has("authorization")]),
+      Array(6).fill(["/health/ready", false]),
+    );
+    cluster.faults = {};
+    cluster.nowMs += 300_000;
+    await cluster.get(client);
+    assert.equal(await cluster.get(client), "2");
+  });
+}
+
+test("no call waits for the ring or a probe", async (context) => {
+  const cluster = new Cluster();
+  cluster.faults[2] = () => undefined;
+  assert.equal(await cluster.get(await cluster.client(context)), "3");
+  cluster.faults[GIVEN] = (request) => (request.url.pathname === "/v1/cluster" ? undefined : cluster.respond(request));
+  assert.equal(await cluster.get(await cluster.client(context)), GIVEN);
+});
+
+test("a caller that may not read the ring keeps to its URL", async (context) => {
+  const warn = context.mock.method(console, "warn");
+  const cluster = new Cluster();
+  cluster.faults[GIVEN] = (request) =>
+    request.url.pathname === "/v1/cluster" ? problem(403, "forbidden") : cluster.respond(request);
+  assert.equal(await cluster.get(await cluster.client(context)), GIVEN);
+  assert.equal(warn.mock.callCount(), 0);
+});
+
+test("the option, a custom fetch, a path prefix and a Host header each turn routing off", async (context) => {
+  const cluster = new Cluster();
+  const { nodes } = cluster;
+  const prefixed = new Coterie("http://127.0.0.1:1/prefix", {
+    directRouting: true,
+    fetch: async (url) => {
+      assert.equal(url, "http://127.0.0.1:1/prefix/v1/kv/b/k");
+      return nodes.client({ directRouting: false }).send("GET", "/v1/kv/b/k");
+    },
+  });
+  const clients = [nodes.client({ directRouting: false }), nodes.client(), prefixed];
+  for (const client of [...clients, ...clients]) assert.equal(await cluster.get(client), GIVEN);
+  assert.equal(nodes.requests.length, 6);
+  assert.equal(await cluster.get((await cluster.client(context)).withHeaders({ Host: "proxy" })), GIVEN);
+});
+
+for (const [name, fault] of Object.entries({
+  "is down": refused,
+  "is now in another cluster": () => problem(503, "not-ready"),
+  "is now another server": () => new Response("<html>", { status: 404 }),
+  "lacks the credentials that a proxy adds": () => problem(401, "unauthorized"),
+})) {
+  test(`a write falls back without using up its one attempt, if the member ${name}`, async (context) => {
+    const cluster = new Cluster();
+    const client = await cluster.client(context, { attempts: 1 });
+    cluster.faults[2] = fault;
+    cluster.nowMs += 500;
+    assert.equal(await cluster.ports(() => client.maps("b").update("k", VISIT)), `2,${GIVEN}`);
+    assert.equal(await cluster.get(client), "3");
+  });
+}
+
+test("after an unknown outcome at a member, a write is resent only as at any node", async (context) => {
+  for (const [attempts, once, ports] of [
+    [5, true, `2,${GIVEN}`],
+    [5, false, "2"],
+    [1, true, "2"],
+  ] as const) {
+    const cluster = new Cluster();
+    const client = await cluster.client(context, { attempts });
+    cluster.faults[2] = () => problem(503, "quorum-not-met");
+    const update = () => client.maps("b").update("k", VISIT, { once });
+    const failure = () => assert.rejects(update(), { mayHaveApplied: true });
+    assert.equal(await cluster.ports(ports === "2" ? failure : update), ports);
+  }
+});
+
+test("a write that cannot be resent goes only to a member that has just responded", async (context) => {
+  const cluster = new Cluster();
+  const maps = (await cluster.client(context)).maps("b");
+  cluster.faults[2] = () => undefined;
+  cluster.nowMs += 5000;
+  const update = () => cluster.ports(() => maps.update("k", VISIT));
+  assert.deepEqual([await update(), await update()], [GIVEN, "3"]);
+});
+
+test("a frozen member's read and write go to the given URL", async (context) => {
+  for (const call of [
+    (client: Coterie) => client.bucket("b").get("k"),
+    (client: Coterie) => client.bucket("b").add("k", 1),
+  ]) {
+    const cluster = new Cluster();
+    const client = await cluster.client(context);
+    cluster.faults[2] = () => undefined;
+    // The request takes long enough for a probe, and the probe for the member to count as frozen.
+    cluster.nodes.on("waiting", () => (cluster.nowMs += 1500));
+    assert.equal(await cluster.ports(() => call(client)), `2,${GIVEN}`);
+  }
+});
+
+test("a rejection that the given URL confirms fails the call, and routing continues", async (context) => {
+  const cluster = new Cluster();
+  const client = await cluster.client(context);
+  cluster.faults = { [GIVEN]: () => problem(403, "forbidden"), 2: () => problem(403, "forbidden") };
+  await cluster.ports(() => assert.rejects(client.bucket("b").get("k"), { code: "forbidden" }));
+  cluster.faults = {};
+  assert.equal(await cluster.get(client), "2");
+});
+
+test("an unhealthy replica is avoided until a probe finds it healthy", async (context) => {
+  const cluster = new Cluster();
+  const client = await cluster.client(context);
+  cluster.faults[2] = () => Response.json({}, { headers: { "coterie-health": "cut-off", "coterie-region": "east" } });
+  assert.deepEqual([await cluster.get(client), await cluster.get(client)], ["2", "3"]);
+  cluster.faults = {};
+  cluster.nowMs += 1000;
+  assert.deepEqual([await cluster.get(client), await cluster.get(client)], ["3", "2"]);
+});
+
+test("only members of the client's region are used", async (context) => {
+  const cluster = new Cluster();
+  cluster.regions[2] = "west";
+  assert.equal(await cluster.get(await cluster.client(context)), "3");
+  assert.equal(cluster.sentTo("2").length, 0);
+  assert.ok(cluster.sentTo(GIVEN).some(({ url }) => url.search === "?region=east"));
+  assert.equal(await cluster.get(await cluster.client(context, { region: "west" }, 2)), "2");
+});
+
+test("the client follows a new epoch, and the given URL to another cluster", async (context) => {
+  const cluster = new Cluster();
+  const client = await cluster.client(context);
+  Object.assign(cluster, { epoch: 2, ring: [["4"]], nowMs: 1000 });
+  assert.deepEqual([await cluster.get(client), await cluster.get(client)], ["2", "4"]);
+  Object.assign(cluster, { id: "second", ring: [["5"]], nowMs: 100_000 });
+  assert.deepEqual([await cluster.get(client), await cluster.get(client)], [GIVEN, "5"]);
+});
+
+/** Serves the mock cluster over a real connection. */
+function listener(cluster: Cluster): RequestListener {
+  return async ({ url, socket }, response) => {
+    const reply = cluster.respond({
+      url: new URL(`http://127.0.0.1:${socket.localPort}${url}`),
+      headers: new Headers(),
+    });
+    response.writeHead(reply.status, Object.fromEntries(reply.headers)).end(await reply.text());
+  };
+}
+
+test("a member must meet the TLS rules of the given URL", { timeout: 120_000 }, async (context) => {
+  const issue = (address: string) => {
+    const options = `-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -addext subjectAltName=IP:${address}`;
+    return execFileSync("openssl", `req -x509 -subj /CN=${randomUUID()} ${options} -keyout -`.split(" "), {
+      stdio: "pipe",
+    });
+  };
+  const [trusted, untrusted, misnamed] = ["127.0.0.1", "127.0.0.1", "127.0.0.2"].map(issue);
+  const cluster = new Cluster();
+  const used = new Set<string>();
+  const start = async (pem: Buffer) => {
+    const server = createServer({ cert: pem, key: pem, ca: trusted, requestCert: true }, listener(cluster));
+    context.after(() => server.close().closeAllConnections());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const port = `${(server.address() as AddressInfo).port}`;
+    server.on("request", ({ url }) => used.add(port + url));
+    return port;
+  };
+  const [given, ...members] = await Promise.all([trusted, untrusted, misnamed, trusted].map(start));
+  cluster.ring = [members];
+  const tls = { ca: Buffer.concat([trusted, misnamed]), cert: trusted, key: trusted };
+  const bucket = new Coterie(`https://127.0.0.1:${given}`, { tls, timeoutMs: 60_000 }).bucket("b");
+  while (!used.has(`${members[2]}/v1/kv/b/k`)) await bucket.get("k");
+  assert.deepEqual(new Set([...used].map((each) => each.split("/")[0])), new Set([given, members[2]]));
+});
+
+test("a probe without a response does not keep the process running", { timeout: 120_000 }, async (context) => {
+  const cluster = new Cluster();
+  const given = await mock(context, listener(cluster));
+  const frozen = await mock(context);
+  cluster.ring = [[new URL(frozen.url).port]];
+  // The probe's timeout would end the process too, so the program fails if that timer fires.
+  const program = `
+    import { Coterie } from "coterie-client";
+    const original = setTimeout;
+    let isIdle = false;
+    globalThis.setTimeout = (task, ms) => original(() => (isIdle && ms > 1000 ? process.exit(1) : task()), ms);
+    process.stdin.on("end", () => (isIdle = true)).resume();
+    const bucket = new Coterie("${given.url}", { timeoutMs: 60_000 }).bucket("b");
+    while (!isIdle) await bucket.get("k");`;
+  const ended = promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
+  await once(frozen.server, "request");
+  ended.child.stdin?.end();
+  await ended;
+});
