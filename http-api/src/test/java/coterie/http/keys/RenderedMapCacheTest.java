@@ -15,7 +15,7 @@ import coterie.storage.CoordinatedWrite;
 import coterie.storage.DotSource;
 import coterie.storage.ExpireValues;
 import coterie.storage.FoldCounters;
-import coterie.storage.MapWrite;
+import coterie.storage.MapWrites;
 import coterie.storage.Merge;
 import coterie.storage.RecordLookup;
 import coterie.storage.ReplicatedRecord;
@@ -96,7 +96,7 @@ class RenderedMapCacheTest {
     }
 
     private static Update write(MapUpdate update, long nowMillis) {
-        return new MapWrite(update, Siblings.NONE, null, nowMillis, 3, nowMillis, 20);
+        return MapWrites.of(update, Siblings.NONE, null, nowMillis, 3, nowMillis, 20);
     }
 
     private static Update write(Value value, long nowMillis) {

@@ -10,7 +10,7 @@ import coterie.storage.EngineProbe;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.ExpireValues;
 import coterie.storage.FoldCounters;
-import coterie.storage.MapWrite;
+import coterie.storage.MapWrites;
 import coterie.storage.Merge;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
@@ -86,7 +86,7 @@ class DecodedMapCacheTest {
     }
 
     private static Update write(MapUpdate update, long nowMillis) {
-        return new MapWrite(update, Siblings.NONE, null, nowMillis, 3, nowMillis, 20);
+        return MapWrites.of(update, Siblings.NONE, null, nowMillis, 3, nowMillis, 20);
     }
 
     private static Shard withFlushedMap(long cacheBytes) {
