@@ -62,6 +62,12 @@ import org.jspecify.annotations.Nullable;
 
 /** A test server that runs the HTTP API over a fake store, on a free port. */
 public final class ApiServer implements AutoCloseable {
+    public static final AccessPolicy OPEN_ACCESS =
+            new AccessPolicy(
+                    Secrets.NONE,
+                    new HostCheck(Set.of(), false),
+                    false,
+                    new AccessKeys(Secrets.NONE));
 
     public static final int MAX_VALUE_BYTES = 1_000;
 
@@ -106,15 +112,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     public ApiServer(int members, StrongKeys strong) {
-        this(
-                members,
-                strong,
-                limits(10 * MAX_VALUE_BYTES),
-                new AccessPolicy(
-                        Secrets.NONE,
-                        new HostCheck(Set.of(), false),
-                        false,
-                        new AccessKeys(Secrets.NONE)));
+        this(members, strong, limits(10 * MAX_VALUE_BYTES), OPEN_ACCESS);
     }
 
     public ApiServer(ClientLimits limits, AccessPolicy access) {

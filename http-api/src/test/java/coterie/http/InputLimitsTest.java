@@ -4,18 +4,13 @@ import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import coterie.http.edge.AccessPolicy;
-import coterie.http.edge.HostCheck;
 import coterie.http.edge.RouterBuilder;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.transport.PeerSettings;
-import coterie.security.AccessKeys;
-import coterie.security.Secrets;
 import coterie.storage.Change;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -84,14 +79,7 @@ class InputLimitsTest {
                 "PUT /v1/tokens/{id}");
     }
 
-    private final ApiServer api =
-            new ApiServer(
-                    ApiServer.limits(1 << 30),
-                    new AccessPolicy(
-                            Secrets.NONE,
-                            new HostCheck(Set.of(), false),
-                            false,
-                            new AccessKeys(Secrets.NONE)));
+    private final ApiServer api = new ApiServer(ApiServer.limits(1 << 30), ApiServer.OPEN_ACCESS);
 
     private static void limit(String name, int bytes, String... routes) {
         for (String route : routes) {

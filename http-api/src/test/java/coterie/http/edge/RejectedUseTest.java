@@ -7,11 +7,8 @@ import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.replication.api.ListRequest;
 import coterie.ring.await.Await;
-import coterie.security.AccessKeys;
-import coterie.security.Secrets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,11 +28,7 @@ class RejectedUseTest {
                         Duration.ofHours(1),
                         Duration.ofHours(1),
                         TrustedProxies.NONE),
-                new AccessPolicy(
-                        Secrets.NONE,
-                        new HostCheck(Set.of(), false),
-                        false,
-                        new AccessKeys(Secrets.NONE)));
+                ApiServer.OPEN_ACCESS);
     }
 
     /** Takes a connection, a request slot and all memory for bodies. */

@@ -9,9 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.FakeStore;
 import coterie.http.RawClient;
-import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
-import coterie.http.edge.HostCheck;
 import coterie.http.edge.Subrequests;
 import coterie.http.edge.TrustedProxies;
 import coterie.replication.api.Failure;
@@ -23,15 +21,12 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.membership.metadata.Command;
 import coterie.ring.Epoch;
 import coterie.ring.await.Await;
-import coterie.security.AccessKeys;
-import coterie.security.Secrets;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
@@ -67,11 +62,7 @@ class BatchRouteTest {
                         Duration.ofHours(1),
                         Duration.ofHours(1),
                         TrustedProxies.NONE),
-                new AccessPolicy(
-                        Secrets.NONE,
-                        new HostCheck(Set.of(), false),
-                        false,
-                        new AccessKeys(Secrets.NONE)));
+                ApiServer.OPEN_ACCESS);
     }
 
     private static String op(String op, String key, String extraFields) {

@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.http.edge.AccessPolicy;
 import coterie.replication.api.ReadOutcome;
 import coterie.ring.Key;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.security.Secrets;
 import coterie.storage.Change;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.DotSource;
@@ -219,9 +217,7 @@ class RenderedMapCacheTest {
 
     @Test
     void aRepeatedGetHasTheSameResponseAndRendersNothing() {
-        try (ApiServer api =
-                new ApiServer(
-                        ApiServer.limits(64 << 20), new AccessPolicy(Secrets.NONE, false, false))) {
+        try (ApiServer api = new ApiServer(ApiServer.limits(64 << 20), ApiServer.OPEN_ACCESS)) {
             // Small enough to be rendered on the event loop.
             Siblings map = mapOf(1_000);
             RawClient.Response first = get(api, map);
