@@ -45,8 +45,8 @@ command -v python3 >/dev/null || install python3
 # The DynamoDB API is tested with Debian's boto3 and AWS CLI.
 /usr/bin/python3 -c 'import boto3' 2>/dev/null && [[ -x /usr/bin/aws ]] || install python3-boto3 awscli
 # The Python client is built, checked and tested with Debian's packages.
-/usr/bin/python3 -I -c 'import setuptools, black, build, flake8, httpx, mypy, pip, pytest, wheel' 2>/dev/null ||
-    install black flake8 mypy python3-{build,httpx,pip,pytest,setuptools,wheel}
+/usr/bin/python3 -I -c 'import setuptools, aiohttp, anyio, black, build, flake8, mypy, pip, pytest, wheel' 2>/dev/null ||
+    install black flake8 mypy python3-{aiohttp,anyio,build,pip,pytest,setuptools,wheel}
 # The alert rules are checked by promtool. Its package would also start a server, so it is only unpacked.
 if ! command -v promtool >/dev/null; then
     update
@@ -85,7 +85,7 @@ if ! command -v weed >/dev/null || ! command -v actionlint >/dev/null; then
     PATH=$PATH:$conda_forge/bin
 fi
 # The clients are tested on the oldest runtimes that they support, and on the newest. Debian's Python is preferred as
-# the oldest, because its httpx is old too.
+# the oldest, because its aiohttp is old too.
 if command -v micromamba >/dev/null; then
     runtimes=$(mktemp -d -p "$work")
     python_version=$(sed -n 's/^requires-python = ">=\(.*\)"/\1/p' clients/python/pyproject.toml)
@@ -93,14 +93,16 @@ if command -v micromamba >/dev/null; then
     oldest_python=/usr/bin/python3
     oldest_node=$(command -v node)
     if [[ $("$oldest_python" --version) != "Python $python_version".* ]]; then
-        micromamba create -q -y -p "$runtimes/python" -c conda-forge "python=$python_version" httpx
+        micromamba create -q -y -p "$runtimes/python" -c conda-forge "python=$python_version" aiohttp anyio
         oldest_python=$runtimes/python/bin/python
     fi
     if [[ $("$oldest_node" --version) != "v$node_version".* ]]; then
         micromamba create -q -y -p "$runtimes/node" -c conda-forge "nodejs=$node_version"
         oldest_node=$runtimes/node/bin/node
     fi
-    micromamba create -q -y -p "$runtimes/newest" -c conda-forge python httpx pytest nodejs
+    micromamba create -q -y -p "$runtimes/newest" -c conda-forge python nodejs
+    # In one step, the solver would prefer the newest aiohttp to the newest Python.
+    micromamba install -q -y -p "$runtimes/newest" -c conda-forge aiohttp anyio pytest
     export TEST_PYTHONS=$oldest_python:$runtimes/newest/bin/python
     export TEST_NODE_RUNTIMES=$oldest_node:$runtimes/newest/bin/node
     echo "The newest runtimes are $("$runtimes/newest/bin/python" -V) and Node.js $("$runtimes/newest/bin/node" -v)."

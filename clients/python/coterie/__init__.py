@@ -11,6 +11,7 @@ from ._errors import AccessError, ConflictError, CoterieError, DecodeError, Prec
 from ._json import ExactNumber
 from ._locks import Lock
 from ._maps import AsyncMapBucket
+from ._response import Response
 from ._transactions import Transaction
 from ._values import BYTES, JSON, TEXT, ChangePage, Codec, KeyPage, MapValue, Tracked, Versioned
 
@@ -42,6 +43,7 @@ __all__ = [
     "MapValue",
     "Options",
     "PreconditionFailedError",
+    "Response",
     "StrongBucket",
     "StrongKey",
     "Tracked",

@@ -10,9 +10,12 @@ from math import inf
 from typing import Any, Literal, TypeVar
 from urllib.parse import quote, unquote
 
-import httpx
+from ._connections import Address
 
 T = TypeVar("T")
+
+_SIMPLE = re.compile("[A-Za-z0-9_~/:-]*")  # text that needs no `quote`, which is slow
+_UNLISTABLE = re.compile("[%\udc80-\udcff]")
 
 Expiry = timedelta | datetime | Literal["never"]
 """A time to live, a time with a zone, or "never", which overrides the bucket's `ttl`."""
@@ -54,9 +57,8 @@ def duration(time: float) -> str:
 
 def valid_url(url: str) -> str:
     require("the URL", url, str, "a str; pass a list as *urls, and settings by name")
-    with suppress(httpx.InvalidURL, ValueError):
-        parsed = httpx.URL(url)
-        if re.fullmatch(r"https?://[^\s,?#@/]+(/[^\s,?#]*)?", url) and parsed.host and 0 <= (parsed.port or 0) < 65536:
+    with suppress(ValueError):
+        if re.fullmatch(r"https?://[^\s,?#@/]+(/[^\s,?#]*)?", url) and url.isprintable() and Address.of(url):
             return url
     raise ValueError(f"the URL is {url!r}, but must look like http://HOST:PORT or https://HOST:PORT")
 
@@ -93,13 +95,15 @@ def valid_headers(headers: Mapping[str, str] | None) -> dict[str, str]:
 
 
 def escape(text: str) -> str:
-    # httpx would resolve the path segments "." and "..".
+    if _SIMPLE.fullmatch(text):
+        return text.replace("/", "%2F").replace(":", "%3A")
+    # A proxy would resolve the path segments "." and "..".
     return quote(text, safe="", errors="surrogateescape").replace(".", "%2E")
 
 
 def listed(name: str, key: str) -> str:
     """A key as documents and query parameters spell it."""
-    return re.sub("[%\udc80-\udcff]", lambda match: escape(match[0]), require(name, key, str, "a str"))
+    return _UNLISTABLE.sub(lambda match: escape(match[0]), require(name, key, str, "a str"))
 
 
 def unlisted(key: str) -> str:
@@ -124,5 +128,7 @@ def expiry_fields(expires: Expiry | None) -> dict[str, str]:
 
 
 def expiry_headers(expires: Expiry | None) -> dict[str, str]:
+    if expires is None:
+        return {}
     names = {"ttl": "Coterie-Ttl", "expiresAt": "Coterie-Expires"}
     return {names[field]: value for field, value in expiry_fields(expires).items()}

@@ -3,17 +3,21 @@
 import asyncio
 import ssl
 from collections import defaultdict
-from collections.abc import AsyncIterator, Callable, Collection, Coroutine
-from contextlib import asynccontextmanager, suppress
+from collections.abc import Callable, Collection, Coroutine
+from contextlib import suppress
 from functools import partial
-from typing import Any, TypeVar
+from importlib import import_module
+from time import monotonic
+from typing import TYPE_CHECKING, Any, TypeVar
 
-import httpx
 from anyio import CancelScope
 
-from ._connections import MAX_IDLE_PER_NODE, Connection, Exchange, Pool
+from ._connections import MAX_IDLE_PER_NODE, Exchange
 from ._io import CHECK_INTERVAL, CLEANUP_WAIT, Task, Work
 from ._transport import Transport
+
+if TYPE_CHECKING:
+    from ._aiohttp import Session
 
 T = TypeVar("T")
 
@@ -40,12 +44,14 @@ class _Queue:
 
 class _AsyncIO:
     def __init__(self, tls: ssl.SSLContext) -> None:
-        self._pool = Pool(lambda: httpx.AsyncHTTPTransport(verify=tls, trust_env=False))
+        from ._aiohttp import Session
+
+        self._open = partial(Session, tls)
+        self._session: Session | None = self._open()  # None once it is closed
         self._queues: dict[str, _Queue] = defaultdict(_Queue)
         # The loop has only weak references to its tasks.
         self._tasks: set[asyncio.Task[object]] = set()
         self._cleanups: set[asyncio.Task[object]] = set()
-        self._closing: set[asyncio.Task[object]] = set()
 
     def spawn(self, work: Work[object]) -> Task:
         return _start(work, self._tasks)
@@ -61,61 +67,78 @@ class _AsyncIO:
     async def wait(self, tasks: Collection[Any], seconds: float) -> None:
         await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
 
-    @asynccontextmanager
-    async def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> AsyncIterator[bool]:
-        queue = self._queues[url]
-        admitted = await queue.enter(seconds, give_up)
-        try:
-            yield admitted
-        finally:
-            if admitted:
-                queue.slots.release()
+    async def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> bool:
+        return await self._queues[url].enter(seconds, give_up)
+
+    def leave(self, url: str) -> None:
+        self._queues[url].slots.release()
 
     async def perform(self, exchange: Exchange) -> None:
-        connection = self._pool.take(exchange.address)
+        with suppress(TimeoutError):
+            async with asyncio.timeout(exchange.timeout):
+                await self._perform(exchange)
 
-        async def on_event(name: str, details: dict[str, Any]) -> None:
-            connection.on_event(name, details)
-            if name.endswith("send_request_headers.started"):
-                exchange.begin()
-
-        request = exchange.request
-        request.extensions = {**request.extensions, "trace": on_event}
+    async def _perform(self, exchange: Exchange) -> None:
+        if self._session:
+            return await self._session.perform(exchange)
+        session = self._open()  # for a cleanup that outlives the client
         try:
-            response = await connection.transport.handle_async_request(request)
-            await response.aread()
-            response.request, exchange.outcome = request, response
-        except Exception as error:
-            exchange.outcome = error
+            await session.perform(exchange)
         finally:
-            self._discard(self._pool.put_back(connection, exchange))
+            await session.close()
 
-    async def supervise(self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]]) -> T:
-        return await watch(self.spawn(lambda: self.perform(exchange)))
+    async def supervise(
+        self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]]
+    ) -> T | None:
+        """Waits without `asyncio.wait` and the task's callbacks, each of which costs a turn of the event loop."""
+        loop = asyncio.get_running_loop()
+        woken = loop.create_future()
+
+        def wake() -> None:
+            if not woken.done():
+                woken.set_result(None)
+
+        async def perform() -> None:
+            try:
+                await self._perform(exchange)
+            finally:
+                self._tasks.discard(task)
+                wake()
+
+        task: asyncio.Task[object] = loop.create_task(perform())
+        self._tasks.add(task)
+        timer = loop.call_later(due - monotonic(), wake)
+        try:
+            await woken
+            return None if task.done() else await watch(task)
+        finally:
+            timer.cancel()
+            if not task.done():
+                task.cancel()
+                task.add_done_callback(self._tasks.discard)  # It may not have started.
 
     async def close(self) -> None:
-        self._discard(self._pool.drain())
+        session, self._session = self._session, None
         with CancelScope(shield=True):
             try:
                 if self._cleanups:
                     await asyncio.wait(self._cleanups, timeout=CLEANUP_WAIT)
             finally:
-                await self._cancel_tasks()
+                await self._stop(session)
 
-    async def _cancel_tasks(self) -> None:
-        """Spares the cleanups that this causes. It repeats, because httpx can lose a cancellation while it connects."""
+    async def _stop(self, session: "Session | None") -> None:
+        """Cancels the tasks, but not the cleanups that this causes."""
         tasks = (self._tasks | self._cleanups) - {asyncio.current_task()}
-        while tasks:
-            for task in tasks:
-                task.cancel()
-            _, tasks = await asyncio.wait(tasks, timeout=CHECK_INTERVAL)
-        if self._closing:
-            await asyncio.wait(self._closing)
-
-    def _discard(self, connections: list[Connection[httpx.AsyncHTTPTransport]]) -> None:
-        """Uses tasks of its own, which the cancellation of a request does not interrupt."""
-        for connection in connections:
-            _start(partial(_close, connection), self._closing)
+        try:
+            while tasks:  # A task can lose a cancellation that coincides with a timeout.
+                for task in tasks:
+                    task.cancel()
+                _, tasks = await asyncio.wait(tasks, timeout=CHECK_INTERVAL)
+        finally:
+            if session:
+                with suppress(TimeoutError):  # Ending a TLS connection can wait for a frozen node.
+                    async with asyncio.timeout(CLEANUP_WAIT):
+                        await session.close()
 
 
 def _start(work: Work[object], tasks: set[asyncio.Task[object]]) -> Task:
@@ -125,14 +148,12 @@ def _start(work: Work[object], tasks: set[asyncio.Task[object]]) -> Task:
     return task
 
 
-async def _close(connection: Connection[httpx.AsyncHTTPTransport]) -> None:
-    """Closes the stream itself, because httpx loses it if a TLS handshake is cancelled."""
-    if connection.stream:
-        with suppress(Exception):
-            await connection.stream.aclose()
-
-
 class AsyncTransport(Transport):
+    def __init__(self, *settings: Any) -> None:
+        # The import is slow, so neither a blocking client nor the first request should wait for it.
+        import_module("._aiohttp", __package__)
+        super().__init__(*settings)
+
     def _loop(self) -> asyncio.AbstractEventLoop:
         return asyncio.get_running_loop()
 

@@ -10,11 +10,10 @@ from time import monotonic
 from typing import Any, Generic, NamedTuple, TypeVar
 from uuid import uuid4
 
-import httpx
-
 from ._arguments import duration, escape, require, unlisted
 from ._documents import Document, parse
 from ._errors import CoterieError, PreconditionFailedError, UnavailableError
+from ._response import Response
 from ._sender import FENCE, JSON_BODY, REQUEST_ID, RETRY_AFTER, Sender
 from ._values import JSON
 
@@ -65,7 +64,7 @@ async def read_current(sender: Sender, names: Iterable[Name]) -> dict[Name, Docu
     return {name: entry | ({"expiresAt": time} if (time := response.headers.get("Coterie-Expires")) else {})}
 
 
-def strong_version(response: httpx.Response) -> str | None:
+def strong_version(response: Response) -> str | None:
     # A proxy may have turned the ETag into a weak one.
     return response.headers.get("ETag", "").removeprefix("W/").strip('"') or None
 

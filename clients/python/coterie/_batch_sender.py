@@ -1,5 +1,6 @@
 """Sends a batch in parts, and retries the requests that are safe to retry."""
 
+import json
 from collections.abc import Iterator
 from copy import copy
 from dataclasses import dataclass, replace
@@ -8,12 +9,11 @@ from threading import Event
 from time import time
 from typing import Any, Generic, TypeVar
 
-import httpx
-
 from ._documents import Document, Sibling, parse
 from ._errors import RETRIABLE, CoterieError, is_rejection, problem
 from ._keys import AsyncKeys, latest
 from ._request import AttemptTag
+from ._response import Response
 from ._sender import OVERWRITE, RETRY_AFTER, Sender
 from ._values import Versioned, with_origin
 
@@ -103,7 +103,7 @@ class Item:
         elif not self.is_read:
             self.bucket._report_partial("partialRead" in entry)  # A map update has only this field.
         if "problem" in entry and not (self.is_read and entry["status"] == 404 and "key" in entry):
-            raise problem(httpx.Response(entry["status"], json=entry["problem"]), self.is_read, False)
+            raise problem(Response(entry["status"], {}, json.dumps(entry["problem"]).encode()), self.is_read, False)
         result.resent = not self.is_read and (was_resent or self.is_unknown())
         result.error, result.pending = None, False
         result._entry = self.bucket._entry(entry) if self.is_read else self._written(entry)

@@ -5,17 +5,16 @@ import sys
 from asyncio import CancelledError
 from collections.abc import Callable, Collection, Coroutine, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, wait
-from contextlib import AbstractAsyncContextManager, contextmanager, nullcontext, suppress
+from contextlib import contextmanager, suppress
 from contextvars import copy_context
 from math import inf
 from os import getpid
-from threading import Condition, Event, Thread, local
+from threading import Condition, Event, RLock, Thread, local
 from time import monotonic, sleep
-from typing import Any, TypeVar, cast
+from typing import Any, Generic, TypeVar, cast
 
-import httpx
-
-from ._connections import Exchange, Pool
+from ._connections import Exchange
+from ._http_client import Pool
 from ._io import CHECK_INTERVAL, CLEANUP_WAIT, Task, Work
 from ._transport import Transport
 
@@ -27,7 +26,6 @@ class _ThreadState(local):
 
 
 _thread = _ThreadState()
-_IDLE_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 
 def run(coroutine: Coroutine[Any, Any, T]) -> T:
@@ -88,13 +86,14 @@ class _Timer:
     """One thread for all clients of a process. It sleeps through the requests that end in time."""
 
     def __init__(self) -> None:
-        self._changed = Condition()
+        self._lock = RLock()
+        self._changed = Condition(self._lock)
         self._due: dict[Callable[[], None], float] = {}
         self._wakes_at = inf
         self._is_started = False
 
     def add(self, action: Callable[[], None], due: float) -> None:
-        with self._changed:
+        with self._lock:
             if not self._is_started:
                 Thread(target=self._run, name="coterie-timer", daemon=True).start()
                 self._is_started = True
@@ -105,7 +104,7 @@ class _Timer:
 
     def remove(self, action: Callable[[], None]) -> bool:
         """Returns whether that was in time to prevent the action."""
-        with self._changed:
+        with self._lock:
             return self._due.pop(action, None) is not None
 
     def _run(self) -> None:
@@ -113,7 +112,7 @@ class _Timer:
             self._next()()
 
     def _next(self) -> Callable[[], None]:
-        with self._changed:
+        with self._lock:
             while True:
                 while (left := self._wakes_at - monotonic()) > 0:
                     self._changed.wait(None if left == inf else left)
@@ -127,22 +126,35 @@ class _Timer:
 _timers: dict[int, _Timer] = {}  # by process id
 
 
-class _MustConnect(Exception):
-    """Nothing can interrupt a name lookup or a connect, so the calling thread leaves them to another."""
+class _Futures(Generic[T]):
+    def __init__(self) -> None:
+        self.request: _Task[None] = _Task()
+        self.watch: _Task[T] = _Task()
 
 
-def _clear_tls_errors() -> None:
-    """Empties this thread's OpenSSL error queue, as a side effect of creating a TLS object.
+class _Watcher(Generic[T]):
+    """Watches the calling thread's request from another thread, once it is slow."""
 
-    Python 3.13 and later leave a broken socket's error there, and report it for the thread's other TLS sockets:
-    https://github.com/python/cpython/issues/148594
-    """
-    _IDLE_TLS.wrap_bio(ssl.MemoryBIO(), ssl.MemoryBIO(), server_hostname="unused")
+    def __init__(self, exchange: Exchange, watch: Callable[[Task], Coroutine[Any, Any, T]]) -> None:
+        self._exchange = exchange
+        self._watch = watch
+        self._context = copy_context()
+        self._stop = _thread.stop
+
+    def futures(self) -> _Futures[T]:
+        """Futures are costly, so the first of the two threads that needs them creates them. setdefault is atomic."""
+        return cast(_Futures[T], vars(self).setdefault("_futures", _Futures()))
+
+    def start(self) -> None:
+        futures = self.futures()
+        futures.watch.add_done_callback(lambda _: self._exchange.abort())
+        with suppress(RuntimeError):  # the caller gets it from the future
+            self._context.run(futures.watch.start, lambda: self._watch(futures.request), self._stop)
 
 
 class _BlockingIO:
     def __init__(self, tls: ssl.SSLContext) -> None:
-        self._pool = Pool(lambda: httpx.HTTPTransport(verify=tls, trust_env=False))
+        self._pool = Pool(tls)
         self._timer = _timers.setdefault(getpid(), _Timer())
 
     def spawn(self, work: Work[object]) -> Task:
@@ -165,64 +177,38 @@ class _BlockingIO:
                 return
             wait(tasks, min(left, CHECK_INTERVAL), FIRST_COMPLETED)
 
-    def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> AbstractAsyncContextManager[bool]:
-        return nullcontext(True)  # the calling threads limit the connections
+    async def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> bool:
+        return True  # the calling threads limit the connections
 
-    async def perform(self, exchange: Exchange, on_caller: bool = False) -> None:
-        connection = self._pool.take(exchange.address)
+    def leave(self, url: str) -> None:
+        pass
 
-        def on_event(name: str, details: dict[str, Any]) -> None:
-            connection.on_event(name, details)
-            if name.endswith("send_request_headers.started"):
-                exchange.begin(connection.stream.get_extra_info("socket"))
-            elif name.endswith("connect_tcp.started") and on_caller:
-                raise _MustConnect
-
-        request = exchange.request
-        request.extensions = {**request.extensions, "trace": on_event}
+    async def perform(self, exchange: Exchange) -> None:
         try:
-            response = connection.transport.handle_request(request)
-            response.read()
-            response.request, exchange.outcome = request, response
+            self._pool.perform(exchange, self._pool.take_open(exchange.address), exchange.timeout)
         except Exception as error:
-            if on_caller and not isinstance(error, httpx.HTTPError):
-                raise  # also what a signal handler has raised
             exchange.outcome = error
-        finally:
-            if request.url.scheme == "https":
-                _clear_tls_errors()  # also after a response, because httpx ignores a failed upload
-            for surplus in self._pool.put_back(connection, exchange):
-                surplus.transport.close()
 
-    async def supervise(self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]]) -> T:
+    async def supervise(
+        self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]]
+    ) -> T | None:
         _require_running()
-        if not self._pool.has_open(exchange.address):
+        if not (connection := self._pool.take_open(exchange.address)):
+            # Nothing can interrupt a name lookup or a connect, so the calling thread leaves them to another.
             return await watch(self.spawn(lambda: self.perform(exchange)))
-        task: _Task[None] = _Task()
-        watcher: _Task[T] = _Task()
-        context, stop = copy_context(), _thread.stop
-
-        def on_slow() -> None:
-            watcher.add_done_callback(lambda _: exchange.abort())
-            with suppress(RuntimeError):  # the caller gets it from the watcher
-                context.run(watcher.start, lambda: watch(task), stop)
-
+        watcher = _Watcher(exchange, watch)
+        start = watcher.start
         try:
-            self._timer.add(on_slow, due)
-            await self.perform(exchange, on_caller=True)
-            task.set_result(None)
-        except _MustConnect:
-            task.start(lambda: self.perform(exchange))
-        except BaseException as error:
-            task.set_exception(error)
-            raise
+            self._timer.add(start, due)
+            # A socket's timeout costs system calls. The watcher ends the request, unless threads no longer run.
+            self._pool.perform(exchange, connection, exchange.timeout if sys.is_finalizing() else None)
         finally:
-            was_fast = self._timer.remove(on_slow)
-        return await watch(task) if was_fast else watcher.result()
+            if is_slow := not self._timer.remove(start):
+                watcher.futures().request.set_result(None)
+        return watcher.futures().watch.result() if is_slow else None
 
     async def close(self) -> None:
-        for connection in self._pool.drain():
-            connection.transport.close()
+        self._pool.close()
 
 
 class BlockingTransport(Transport):

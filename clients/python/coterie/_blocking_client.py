@@ -6,8 +6,6 @@ from contextlib import contextmanager
 from copy import copy
 from typing import Any, Self, TypeVar, overload
 
-import httpx
-
 from ._arguments import Duration
 from ._batches import Batch
 from ._blocking import BlockingTransport, run
@@ -15,6 +13,7 @@ from ._blocking_buckets import Bucket, MapBucket, StrongBucket
 from ._buckets import StrongKey
 from ._client import AsyncCoterie, Options
 from ._locks import Lock, OnLoss
+from ._response import Response
 from ._transactions import Transaction
 from ._values import JSON, Codec, Versioned
 
@@ -180,7 +179,7 @@ class Coterie:
         resend: bool = False,
         wait: Duration | None = None,
         timeout: Duration | None = None,
-    ) -> httpx.Response:
+    ) -> Response:
         """Sends any request of the HTTP API. A problem raises its error, except the 404 for a missing key.
 
         With `resend`, a write is repeated after an unknown outcome. `wait` is how long the node may hold the request.

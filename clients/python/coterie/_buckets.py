@@ -8,8 +8,6 @@ from datetime import datetime, timedelta
 from typing import Generic, TypeVar
 from uuid import uuid4
 
-import httpx
-
 from ._arguments import Duration, Expiry, expiry_fields, expiry_headers, require, valid_key
 from ._attempts import (
     Attempt,
@@ -25,6 +23,7 @@ from ._documents import CHARSET, Document, Sibling, response_siblings, text_of
 from ._errors import CoterieError, DecodeError
 from ._json import require_unique_fields
 from ._keys import AsyncKeys, Write, latest
+from ._response import Response
 from ._sender import FENCE, OVERLAP, PARTIAL, REQUEST_ID, Sender, resolved
 from ._values import BYTES, JSON, TEXT, Codec, Versioned, origin_of, with_origin
 
@@ -104,7 +103,7 @@ class AsyncValues(AsyncKeys[T]):
         value: T,
         kind: str,
         expires: Expiry | None,
-        send: Callable[[Write], Awaitable[httpx.Response | None]],
+        send: Callable[[Write], Awaitable[Response | None]],
     ) -> Versioned[T]:
         headers = {"Content-Type": kind} | expiry_headers(expires)
         written = self._written(key, value, await send(Write("PUT", key, headers, self._encode(key, value))))
@@ -235,16 +234,16 @@ class AsyncStrongBucket(AsyncValues[T]):
         expires_at = latest([current.get("expiresAt")]) if current.get("version") == version else None
         return Versioned(key, attempt.result, version, expires_at)
 
-    def _version(self, response: httpx.Response) -> str | None:
+    def _version(self, response: Response) -> str | None:
         return strong_version(response)
 
-    def _written(self, key: str, value: T | None, response: httpx.Response | None) -> Versioned[T]:
+    def _written(self, key: str, value: T | None, response: Response | None) -> Versioned[T]:
         # A delete has an ETag, but no condition on a missing key matches it.
         return super()._written(key, value, None if value is None else response)
 
-    async def _replace(self, write: Write, version: str | None) -> httpx.Response:
+    async def _replace(self, write: Write, version: str | None) -> Response:
         condition = {"If-Match": f'"{version}"'} if version else {"If-None-Match": "*"}
         return await self._replace_all(write._replace(headers=write.headers | condition))
 
-    async def _replace_all(self, write: Write) -> httpx.Response:
+    async def _replace_all(self, write: Write) -> Response:
         return await self._send(write, {REQUEST_ID: self._sender.headers.get(REQUEST_ID) or str(uuid4())}, True)

@@ -9,8 +9,6 @@ from dataclasses import dataclass, replace
 from datetime import timedelta
 from typing import Any, Literal, Self, TypeVar, overload
 
-import httpx
-
 from ._arguments import (
     Duration,
     bucket_name,
@@ -31,6 +29,7 @@ from ._buckets import AsyncBucket, AsyncStrongBucket, StrongKey
 from ._documents import parse
 from ._locks import Lock, OnLoss
 from ._maps import AsyncMapBucket
+from ._response import Response
 from ._sender import CONSISTENCY, FENCE, JSON_BODY, REQUEST_ID, Sender
 from ._transactions import Transaction, transact
 from ._transport import Transport
@@ -274,7 +273,7 @@ class AsyncCoterie:
         resend: bool = False,
         wait: Duration | None = None,
         timeout: Duration | None = None,
-    ) -> httpx.Response:
+    ) -> Response:
         """Sends any request of the HTTP API. A problem raises its error, except the 404 for a missing key.
 
         With `resend`, a write is repeated after an unknown outcome. `wait` is how long the node may hold the request.

@@ -7,9 +7,8 @@ from base64 import b64decode
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-import httpx
-
 from ._errors import CoterieError
+from ._response import Response
 
 Document = dict[str, Any]
 
@@ -52,7 +51,7 @@ def _quote_values(text: str) -> Iterator[str]:
     yield text[end:]
 
 
-def response_siblings(response: httpx.Response) -> Iterator[Sibling]:
+def response_siblings(response: Response) -> Iterator[Sibling]:
     if response.status_code == 300:
         yield from entry_siblings(parse(response.content, "siblings"))
     elif response.status_code != 404:

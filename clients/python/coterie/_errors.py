@@ -3,7 +3,7 @@
 import ssl
 from typing import Any
 
-import httpx
+from ._response import Response
 
 TRANSIENT = (429, 502, 503, 504)
 RETRIABLE = (*TRANSIENT, 507)
@@ -55,7 +55,7 @@ _BY_STATUS: dict[int, type[CoterieError]] = {
 }
 
 
-def _fields(response: httpx.Response) -> dict[str, Any]:
+def _fields(response: Response) -> dict[str, Any]:
     try:
         return dict(response.json())
     except (ValueError, TypeError):
@@ -74,7 +74,7 @@ def is_untrusted(error: BaseException | None) -> bool:
     return is_untrusted(error.__cause__ or error.__context__)
 
 
-def is_absent(response: httpx.Response) -> bool:
+def is_absent(response: Response) -> bool:
     """Whether a 404 is about the key, unlike that of a proxy or a wrong path. A response to HEAD has only headers."""
     if response.status_code != 404:
         return False
@@ -84,7 +84,7 @@ def is_absent(response: httpx.Response) -> bool:
     )
 
 
-def problem(response: httpx.Response, is_read: bool, earlier_may_have_applied: bool) -> CoterieError:
+def problem(response: Response, is_read: bool, earlier_may_have_applied: bool) -> CoterieError:
     status = response.status_code
     fields = _fields(response)
     urn = str(fields.get("type"))

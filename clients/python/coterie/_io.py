@@ -1,7 +1,6 @@
 """All that differs between the blocking client and the asyncio client."""
 
 from collections.abc import Callable, Collection, Coroutine
-from contextlib import AbstractAsyncContextManager
 from typing import Any, Protocol, TypeVar
 
 from ._connections import Exchange
@@ -37,14 +36,22 @@ class IO(Protocol):
     async def wait(self, tasks: Collection[Any], seconds: float) -> None:
         """Returns when one of this I/O's tasks has ended, or the time is up."""
 
-    def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> AbstractAsyncContextManager[bool]:
-        """Waits until a node has room for another request, and yields whether it has."""
+    async def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> bool:
+        """Waits until a node has room for another request, and returns whether it has. If so, `leave` must follow."""
+
+    def leave(self, url: str) -> None:
+        """Makes room for the next request."""
 
     async def perform(self, exchange: Exchange) -> None:
         """Sends the request, and sets its outcome."""
 
-    async def supervise(self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]]) -> T:
-        """Performs the exchange as a task, and starts `watch` no later than the task's end or the time `due`."""
+    async def supervise(
+        self, exchange: Exchange, due: float, watch: Callable[[Task], Coroutine[Any, Any, T]]
+    ) -> T | None:
+        """Performs the exchange, and returns None if it has ended without a watcher.
+
+        Otherwise, `watch` gets it as a task no later than the time `due`, and provides the result.
+        """
 
     async def close(self) -> None:
         """Closes the connections."""

@@ -16,6 +16,8 @@ class ExactNumber(float):
 
 def _float(text: str) -> float:
     number = float(text)
+    if len(text) <= 16 and "e" not in text and "E" not in text:
+        return number  # A double keeps any 15 digits.
     with suppress(InvalidOperation):
         if repr(number) == text or Decimal(repr(number)) == Decimal(text):
             return number
@@ -23,6 +25,7 @@ def _float(text: str) -> float:
 
 
 _DECODER = json.JSONDecoder(parse_float=_float)
+_PLAIN_TYPES = frozenset({str, int, float, bool, type(None)})
 _ENCODER = json.JSONEncoder(allow_nan=False, ensure_ascii=False, separators=(",", ":"))
 
 
@@ -74,4 +77,7 @@ def _has_exact_number(value: Any) -> bool:
         value = value.values()
     elif not isinstance(value, (list, tuple)):
         return isinstance(value, (ExactNumber, Decimal))
-    return any(map(_has_exact_number, value))
+    for item in value:
+        if type(item) not in _PLAIN_TYPES and _has_exact_number(item):
+            return True
+    return False

@@ -9,7 +9,7 @@ from functools import partial, reduce
 from threading import Event
 from typing import Generic, NamedTuple, Self, TypeVar
 
-import httpx
+from multidict import CIMultiDict
 
 from ._arguments import (
     Duration,
@@ -28,6 +28,7 @@ from ._documents import Document, Sibling, entry_siblings, parse, response_sibli
 from ._errors import TRANSIENT, ConflictError, CoterieError, DecodeError
 from ._iterators import closable
 from ._nodes import LOG
+from ._response import Response
 from ._sender import CONSISTENCY, CONTEXT, OVERLAP, OVERWRITE, PARTIAL, PARTIAL_READ, RETRY_AFTER, Resend, Sender
 from ._values import ChangePage, KeyPage, Tracked, Undecodable, Versioned, with_origin
 
@@ -56,7 +57,7 @@ def latest(times: list[str | None]) -> datetime | None:
     return max(datetime.fromisoformat(time) for time in times if time) if times and all(times) else None
 
 
-def _is_partial(response: httpx.Response) -> bool:
+def _is_partial(response: Response) -> bool:
     return PARTIAL in response.headers or PARTIAL_READ in response.headers
 
 
@@ -243,7 +244,7 @@ class AsyncKeys(ABC, Generic[T]):
         version = entry.get("context") or entry.get("version")
         return self._deferred(unlisted(entry["key"]), entry_siblings(entry), version, "partialRead" in entry)
 
-    def _version(self, response: httpx.Response) -> str | None:
+    def _version(self, response: Response) -> str | None:
         return response.headers.get(CONTEXT) or None
 
     def _view(self, sender: Sender) -> Self:
@@ -312,16 +313,16 @@ class AsyncKeys(ABC, Generic[T]):
             raise CoterieError("partial", f"keys may remain, because {gap}; deleted keys: {deleted}", 200, True)
         return deleted
 
-    def _send(self, write: Write, headers: dict[str, str], resend: Resend) -> Awaitable[httpx.Response]:
+    def _send(self, write: Write, headers: dict[str, str], resend: Resend) -> Awaitable[Response]:
         return self._sender.send(write.method, self._target(write.key), write.headers | headers, write.body, resend)
 
-    def _written(self, key: str, value: T | None, response: httpx.Response | None) -> Versioned[T]:
+    def _written(self, key: str, value: T | None, response: Response | None) -> Versioned[T]:
         if response is None:
             return Versioned(key)
         expires_at = latest([response.headers.get("Coterie-Expires")])
         return Versioned(key, value, self._version(response), expires_at, _is_partial(response))
 
-    async def _replace(self, write: Write, version: str | None) -> httpx.Response | None:
+    async def _replace(self, write: Write, version: str | None) -> Response | None:
         if not version and write.method == "DELETE":
             return None  # Without a context, it would also remove values written after the read.
         return await self._send(write, {CONTEXT: version} if version else {OVERWRITE: "false"}, self._keeps_siblings)
@@ -344,15 +345,16 @@ class AsyncKeys(ABC, Generic[T]):
             return PrecedingRead(self._version(read), lacks_overlap=PARTIAL in read.headers)
         return PrecedingRead(lacks_primaries=True)
 
-    async def _replace_all(self, write: Write) -> httpx.Response | None:
+    async def _replace_all(self, write: Write) -> Response | None:
         """Reads the context first, because only a write with a context can be resent."""
         read = await self._read_before_write(write.key, self._sender)
         if not read.lacks_primaries:
             try:
                 response = await self._replace(write, read.context)
                 if self._report_partial(read.lacks_overlap):
-                    response = response or httpx.Response(204)
-                    response.headers[PARTIAL] = "true"
+                    headers = CIMultiDict(response.headers if response else {})
+                    headers[PARTIAL] = "true"
+                    return Response(204, headers)
                 return response
             except ConflictError as error:
                 # Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.

@@ -6,11 +6,10 @@ from math import inf
 from threading import Lock
 from time import monotonic
 
-import httpx
-
-from ._connections import Exchange
+from ._connections import Address, Exchange
 from ._errors import TRANSIENT
 from ._io import IO, Task
+from ._response import Response
 from ._version import USER_AGENT
 
 LOG = logging.getLogger("coterie")
@@ -25,13 +24,14 @@ READS_PER_HEDGE = 10
 MAX_HEDGE_CREDIT = 100 * READS_PER_HEDGE
 
 
-def _reports_sickness(response: httpx.Response) -> bool:
+def _reports_sickness(response: Response) -> bool:
     return response.headers.get("Coterie-Health") not in (None, "healthy")
 
 
 class Node:
     def __init__(self, url: str, io: IO) -> None:
         self.url = url.rstrip("/")
+        self.address = Address.of(url)
         self.region: str | None = None
         self.identified = self.failed = self.sick = False
         self.ready = True  # A node that is cut off is not ready, but still serves sloppy quorums.
@@ -45,13 +45,16 @@ class Node:
     def is_suspect(self) -> bool:
         return not (self.identified and self.ready) or self.sick or monotonic() - self.silent_since > SUSPECT_AFTER
 
+    def is_healthy(self) -> bool:
+        return not (self.failed or self.is_suspect())
+
     def is_frozen(self) -> bool:
         return monotonic() - self.silent_since > FROZEN_AFTER
 
     def is_down(self) -> bool:
         return self.failed or self.is_frozen()
 
-    def on_response(self, response: httpx.Response) -> None:
+    def on_response(self, response: Response) -> None:
         """A missing header proves nothing, because the response may come from a proxy."""
         self.silent_since = inf
         if _reports_sickness(response):
@@ -66,8 +69,7 @@ class Node:
             return self._probe
 
     async def _run_probe(self) -> None:
-        request = httpx.Request("GET", self.url + "/health/ready", headers=USER_AGENT)
-        exchange = Exchange(request, PROBE_TIMEOUT, PROBE_TIMEOUT)
+        exchange = Exchange(self.address, "GET", "/health/ready", USER_AGENT, b"", PROBE_TIMEOUT, PROBE_TIMEOUT)
         await self._io.perform(exchange)
         if isinstance(response := exchange.outcome, Exception):
             self.failed, self.probe_failure = True, response
@@ -100,8 +102,11 @@ class NodeSelector:
         """Returns the best node, even if it is down, or None if all are in other regions."""
         if not self.uses_probes:
             return self._nodes[0]
+        is_uniform, region = not tried, self.own_region()
         for node in self._nodes:
-            if node.failed or node.is_suspect():
+            is_uniform &= node.region == region
+            if not node.is_healthy():
+                is_uniform = False
                 node.probe(PROBE_INTERVAL)
             elif node.region is None:
                 node.probe(REGION_PROBE_INTERVAL)
@@ -110,6 +115,8 @@ class NodeSelector:
             if first and not first.identified:
                 return first
             self._first_used = self._first_used or first
+        if is_uniform:
+            return self._nodes[turn % len(self._nodes)]  # All penalties would be equal.
         penalties = {
             node: (
                 node.is_down(),

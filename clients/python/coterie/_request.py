@@ -21,7 +21,7 @@ class AttemptTag:
         return f"{self._id}.{self._number}"
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)  # Creating a frozen one takes five times as long.
 class Request:
     method: str
     target: str

@@ -8,12 +8,11 @@ from random import uniform
 from time import monotonic
 from typing import Any, TypeVar, cast
 
-import httpx
-
 from ._arguments import Duration, seconds
 from ._errors import PreconditionFailedError, UnavailableError
 from ._nodes import LOG
 from ._request import ATTEMPT, AttemptTag, Request
+from ._response import Response
 from ._transport import Transport
 
 T = TypeVar("T")
@@ -66,7 +65,7 @@ class Sender:
         body: bytes | Callable[[], bytes] = b"",
         resend: Resend = False,
         **fields: Any,
-    ) -> Awaitable[httpx.Response]:
+    ) -> Awaitable[Response]:
         """`fields` are further fields of the `Request`."""
         headers, resend = self.headers | (headers or {}), self.may_resend and resend
         listeners = self.on_resend if resend else ()  # A hedged read is not a resent write.

@@ -5,7 +5,7 @@ import ssl
 from abc import ABC, abstractmethod
 from asyncio import AbstractEventLoop, CancelledError
 from collections.abc import Sequence
-from contextlib import nullcontext, suppress
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from itertools import count
@@ -14,13 +14,12 @@ from os import getpid
 from random import uniform
 from time import monotonic
 
-import httpx
-
 from ._connections import Exchange
 from ._errors import RETRIABLE, CoterieError, UnavailableError, is_absent, is_untrusted, problem
 from ._io import CHECK_INTERVAL, IO, Task, Work
 from ._nodes import PROBE_INTERVAL, HedgeBudget, Node, NodeSelector
 from ._request import ATTEMPT, Request
+from ._response import Response
 from ._version import USER_AGENT
 
 # Times are in seconds.
@@ -28,7 +27,7 @@ MAX_RETRY_WINDOW = 300  # half of the time for which the cluster deduplicates re
 MAX_RETRY_AFTER = 60
 MIN_UPLOAD_BYTES_PER_SECOND = 64_000
 
-_HEADERS = {"accept": "*/*", "accept-encoding": "gzip"} | USER_AGENT
+_HEADERS = {"accept-encoding": "gzip"} | USER_AGENT
 _KEY = re.compile("/v1/(kv|strong)/[^/?]+/[^?]")
 
 
@@ -64,7 +63,7 @@ class Transport(ABC):
         # Inherited states stay referenced and are never closed, because a daemon may have reused their descriptors.
         self._states: dict[tuple[int, AbstractEventLoop | None], _State] = {}
 
-    async def send(self, request: Request) -> httpx.Response:
+    async def send(self, request: Request) -> Response:
         """Returns a successful response, or a read's 304, or its 404 for an absent key."""
         call = _Call(self, request)
         try:
@@ -121,12 +120,18 @@ def _lower_case(headers: dict[str, str]) -> dict[str, str]:
     return {name.lower(): value for name, value in headers.items()}
 
 
-@dataclass
+@dataclass(slots=True, eq=False)
 class _Attempt:
     node: Node
     exchange: Exchange
     started: float
     expires: float
+    task: Task | None = None  # only once it is watched
+
+    def stop(self) -> None:
+        self.exchange.abort()
+        if self.task:
+            self.task.cancel()
 
 
 class _Call:
@@ -144,8 +149,7 @@ class _Call:
         self.turn = next(transport.turns)
         self.retry_until = monotonic() + MAX_RETRY_WINDOW
         self.tried: list[Node] = []
-        self.exchanges: list[Exchange] = []
-        self.running: dict[Task, _Attempt] = {}
+        self.running: list[_Attempt] = []
         self.not_before: dict[Node, float] = {}
         self.failures: dict[Node, str] = {}
         self.untrusted: set[Node] = set()
@@ -153,10 +157,10 @@ class _Call:
         self.resend = self.is_read or (None if callable(request.resend) else request.resend)
         self.resend_lookup: Task | None = None
 
-    async def run(self) -> httpx.Response:
+    async def run(self) -> Response:
         while True:
             result = await self.attempt()
-            if isinstance(result, httpx.Response):
+            if isinstance(result, Response):
                 return result
             if not self.has_attempts_left():
                 raise result
@@ -168,11 +172,10 @@ class _Call:
     def end(self) -> None:
         """Stops what still runs, so that a frozen node does not run it later."""
         self.has_ended = True
-        for exchange in self.exchanges:
-            exchange.abort()
-        for task in (*self.running, self.resend_lookup):
-            if task:
-                task.cancel()
+        for attempt in self.running.copy():
+            attempt.stop()
+        if self.resend_lookup:
+            self.resend_lookup.cancel()
 
     def require_open(self) -> None:
         """Ends the call if its time is up, or the client is closed."""
@@ -185,10 +188,10 @@ class _Call:
             raise UnavailableError("timeout", detail, 0, self.is_uncertain())
 
     def is_uncertain(self) -> bool:
-        in_flight = any(attempt.exchange.was_sent for attempt in self.running.values())
+        in_flight = any(attempt.exchange.was_sent for attempt in self.running.copy())
         return self.may_have_applied or (in_flight and not self.is_read)
 
-    async def attempt(self) -> httpx.Response | CoterieError:
+    async def attempt(self) -> Response | CoterieError:
         """Returns an error that may be retried, and raises a final one.
 
         A probe, the queue and connecting each get half of the remaining time, so that the node has time to respond.
@@ -206,8 +209,9 @@ class _Call:
         # A request keeps its place in the queue, where it uses up one attempt after the other.
         later_attempts = (self.transport.attempts - len(self.tried)) * self.timeout
         patience = self.left(min(reserve + later_attempts, self.retry_until - monotonic()))
-        queue = self.io.admit(node.url, patience, lambda: node.is_down() and bool(self.alternative(node)))
-        async with queue if self.request.wait is None else nullcontext(True) as admitted:
+        is_queued = self.request.wait is None
+        admitted = not is_queued or await self.io.admit(node.url, patience, partial(self.is_replaceable, node))
+        try:
             self.require_open()
             while expires - monotonic() < reserve and self.has_attempts_left():
                 self.tried.append(node)
@@ -216,7 +220,13 @@ class _Call:
                 return self.on_failure(node, TimeoutError("all connections to the node are busy"))
             first = self.prepare(node, min(expires, monotonic() + self.timeout))
             due = min(first.started + self.hedges.delay(), first.expires, self.deadline)
-            return await self.io.supervise(first.exchange, due, partial(self.watch, first, due))
+            return await self.io.supervise(first.exchange, due, partial(self.watch, first, due)) or self.finish(first)
+        finally:
+            if is_queued and admitted:
+                self.io.leave(node.url)
+
+    def is_replaceable(self, node: Node) -> bool:
+        return node.is_down() and bool(self.alternative(node))
 
     async def choose(self, expires: float) -> tuple[Node, Exception | None]:
         probed: dict[Node, Exception | None] = {}
@@ -244,26 +254,28 @@ class _Call:
         headers = self.transport.headers | _lower_case(request.headers)
         if request.tag:
             headers[ATTEMPT.lower()] = str(request.tag)
-        message = httpx.Request(request.method, node.url + request.target, headers=headers, content=body)
-        exchange = Exchange(message, connect_timeout, max(expires - now, 0))
-        self.exchanges.append(exchange)
+        timeout = max(expires - now, 0)
+        exchange = Exchange(node.address, request.method, request.target, headers, body, connect_timeout, timeout)
+        is_resend = self.may_have_applied or bool(self.running)
+        self.running.append(attempt := _Attempt(node, exchange, now, expires))
         if self.has_ended:
             exchange.abort()  # the calling thread was interrupted while another one watched its request
-        if self.may_have_applied or self.running:
+        if is_resend:
             for listener in request.on_resend:
                 listener()
-        return _Attempt(node, exchange, now, expires)
+        return attempt
 
-    async def watch(self, first: _Attempt, due: float, task: Task) -> httpx.Response | CoterieError:
-        self.running[task] = first
+    async def watch(self, first: _Attempt, due: float, task: Task) -> Response | CoterieError:
+        first.task = task
         while True:
-            due = min(due, *(attempt.expires for attempt in self.running.values()))
-            await self.io.wait(list(self.running), self.left(due - monotonic()))
+            due = min(due, *(attempt.expires for attempt in self.running))
+            await self.io.wait([attempt.task for attempt in self.running], self.left(due - monotonic()))
             due = monotonic() + CHECK_INTERVAL
-            for task, attempt in list(self.running.items()):
-                if task.done() or monotonic() >= attempt.expires or await self.check(attempt):
-                    result = self.finish(task)
-                    if isinstance(result, httpx.Response) or not self.running:
+            for attempt in self.running.copy():
+                assert attempt.task
+                if attempt.task.done() or monotonic() >= attempt.expires or await self.check(attempt):
+                    result = self.finish(attempt)
+                    if isinstance(result, Response) or not self.running:
                         return result
 
     async def check(self, attempt: _Attempt) -> bool:
@@ -291,7 +303,7 @@ class _Call:
                 return True  # If the earlier attempt's response ended the call, nothing would cancel the later one.
             self.tried.append(other)
             hedge = self.prepare(other, monotonic() + self.timeout)
-            self.running[self.io.spawn(partial(self.io.perform, hedge.exchange))] = hedge
+            hedge.task = self.io.spawn(partial(self.io.perform, hedge.exchange))
         return False
 
     def alternative(self, node: Node) -> Node | None:
@@ -302,11 +314,10 @@ class _Call:
             return None
         return other if self.has_attempts_left() else None
 
-    def finish(self, task: Task) -> httpx.Response | CoterieError:
-        attempt = self.running.pop(task)
+    def finish(self, attempt: _Attempt) -> Response | CoterieError:
         node, outcome = attempt.node, attempt.exchange.outcome
-        attempt.exchange.abort()
-        task.cancel()
+        attempt.stop()
+        self.running.remove(attempt)
         if isinstance(outcome, Exception):
             node.failed |= not self.has_ended
             if attempt.exchange.was_sent and not self.is_read:
@@ -316,7 +327,7 @@ class _Call:
             self.hedges.on_read(monotonic() - attempt.started)
         return self.on_response(node, outcome)
 
-    def on_response(self, node: Node, response: httpx.Response) -> httpx.Response | CoterieError:
+    def on_response(self, node: Node, response: Response) -> Response | CoterieError:
         node.on_response(response)
         status = response.status_code
         if status <= 300 or (self.is_read and (status == 304 or is_absent(response))):

@@ -60,7 +60,7 @@ def each_process_gets_its_own_responses(client: Coterie) -> None:
 
 def idle_socket(client: Any) -> Any:
     [[connection]] = client._transport.state().io._pool._idle.values()
-    return connection.stream.get_extra_info("socket")
+    return connection.http.sock
 
 
 def the_parents_connection_survives(client: Coterie) -> None:
@@ -83,7 +83,7 @@ def a_child_ignores_held_locks_and_pending_probes(client: Coterie) -> None:
     state: Any = client._transport.state()
     with ExitStack() as held:
         held.enter_context(state.io._pool._lock)
-        held.enter_context(state.io._timer._changed)
+        held.enter_context(state.io._timer._lock)
         held.enter_context(state.hedges._lock)
         for node in state.nodes._nodes:
             held.enter_context(node._lock)

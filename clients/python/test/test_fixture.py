@@ -1,6 +1,8 @@
 """Tests the pytest fixtures. Needs the installed package, and `coterie` on the PATH."""
 
-import httpx
+from socket import create_connection
+from urllib.parse import urlsplit
+
 import pytest
 
 from coterie import Bucket, Coterie, Options, UnavailableError
@@ -24,8 +26,8 @@ def test_faults_take_effect(coterie_cluster: Cluster, stock: int) -> None:
     with pytest.raises(UnavailableError):
         all_replicas(coterie_cluster.client("n1")).get("tea")
     coterie_cluster.kill("n3")
-    with pytest.raises(httpx.ConnectError):
-        httpx.get(coterie_cluster.urls[2], trust_env=False)
+    with pytest.raises(ConnectionRefusedError):
+        create_connection(("127.0.0.1", urlsplit(coterie_cluster.urls[2]).port or 0))
 
 
 def test_the_next_test_has_the_data_without_the_faults(coterie_cluster: Cluster, stock: int) -> None:

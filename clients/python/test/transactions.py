@@ -12,11 +12,10 @@ from unittest import IsolatedAsyncioTestCase, main
 from unittest.mock import patch
 from uuid import uuid4
 
-import httpx
-
 from coterie import AccessError, AsyncCoterie, Bucket, Coterie, CoterieError, Transaction, UnavailableError
 from coterie._blocking import run
 from coterie._request import Request
+from coterie._response import Response
 from coterie._sender import resolved
 
 URLS = os.environ["NODES"].split(",")
@@ -24,7 +23,7 @@ LATER = datetime(2099, 1, 31, 12, 0, 0, 123_000, UTC)
 PAST = datetime(2020, 1, 1, tzinfo=UTC)
 other = Coterie(*URLS, timeout=60)
 
-Send = Callable[[Request], Awaitable[httpx.Response]]
+Send = Callable[[Request], Awaitable[Response]]
 
 
 def lost() -> CoterieError:
@@ -43,13 +42,13 @@ class Shared:
             self.client = self.kind(*URLS, timeout=60)
             self.bank, self.rival = self.client.strong_bucket(self.name), other.strong_bucket(self.name)
             self.sent: list[Request] = []
-            self.faults: dict[int, Callable[[Send, Request], Awaitable[httpx.Response]]] = {}
+            self.faults: dict[int, Callable[[Send, Request], Awaitable[Response]]] = {}
             send = self.client._transport.send
 
-            async def intercept(request: Request) -> httpx.Response:
+            async def intercept(request: Request) -> Response:
                 self.sent.append(request)
                 fault = self.faults.get(len(self.sent))
-                response: httpx.Response = await (fault(send, request) if fault else send(request))
+                response: Response = await (fault(send, request) if fault else send(request))
                 return response
 
             self.enterContext(patch.object(self.client._transport, "send", intercept))
@@ -58,7 +57,7 @@ class Shared:
             await resolved(self.client.close())
 
         def fail_request(self, number: int, error: CoterieError, is_applied: bool = False) -> None:
-            async def fault(send: Send, request: Request) -> httpx.Response:
+            async def fault(send: Send, request: Request) -> Response:
                 if is_applied:
                     await send(request)
                 raise error
@@ -188,7 +187,7 @@ class Shared:
             self.assertNotIn("PUT", self.methods())
 
         async def test_once_holds_through_a_lost_race_and_unknown_outcomes(self) -> None:
-            async def race(send: Send, request: Request) -> httpx.Response:
+            async def race(send: Send, request: Request) -> Response:
                 self.rival.overwrite("a", 10)
                 return await send(request)
 
@@ -268,7 +267,7 @@ class Asyncio(Shared.Rules):
     async def test_concurrent_reads_of_a_key_see_one_version(self) -> None:
         is_read = asyncio.Event()
 
-        async def late(send: Send, request: Request) -> httpx.Response:
+        async def late(send: Send, request: Request) -> Response:
             await is_read.wait()
             self.rival.overwrite("a", 1)
             return await send(request)

@@ -1,6 +1,8 @@
 """Tests both kinds of I/O against mock nodes in this process. CA, CERT and KEY name the files for TLS."""
 
 import asyncio
+import gc
+import gzip
 import os
 import signal
 import socket
@@ -10,6 +12,7 @@ import sys
 from collections.abc import Callable
 from contextlib import suppress
 from contextvars import ContextVar
+from copy import copy
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from queue import Queue
 from threading import Event, Semaphore, Thread, get_ident
@@ -18,12 +21,11 @@ from typing import Any
 from unittest import IsolatedAsyncioTestCase, main
 from unittest.mock import patch
 
-import httpx
-
-from coterie import CoterieError
+from coterie import CoterieError, Response
 from coterie._asyncio import AsyncTransport
 from coterie._blocking import BlockingTransport, run
-from coterie._connections import MAX_IDLE_PER_NODE
+from coterie._connections import MAX_IDLE_PER_NODE, Address, Exchange
+from coterie._http_client import Connection
 from coterie._request import Request
 from coterie._transport import Transport
 
@@ -47,6 +49,8 @@ class MockNode(ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.holds = holds
         self.health = b"healthy"
+        self.last_words: bytes | None = None  # what it sends before it closes the connection
+        self.received: list[Handler] = []
         self.held, self.hung_up = Semaphore(0), Semaphore(0)
         Thread(target=self.serve_forever, daemon=True).start()
 
@@ -56,7 +60,11 @@ class Handler(BaseHTTPRequestHandler):
     server: MockNode
 
     def do_GET(self) -> None:
-        if self.path.endswith(self.server.holds):
+        self.server.received.append(copy(self))
+        if self.server.last_words is not None:
+            self.wfile.write(self.server.last_words)
+            self.close_connection = True
+        elif self.path.endswith(self.server.holds):
             self.server.held.release()
             if self.path.endswith("/frozen"):
                 Event().wait()  # does not even react to the end of the connection
@@ -65,9 +73,14 @@ class Handler(BaseHTTPRequestHandler):
                 self.rfile.read()
             self.server.hung_up.release()
         else:
-            self.wfile.write(b"HTTP/1.1 204 No Content\r\nCoterie-Health: %s\r\n\r\n" % self.server.health)
+            headers = b"Coterie-Health: %s\r\nPort: %d" % (self.server.health, self.server.server_port)
+            self.wfile.write(b"HTTP/1.1 204 No Content\r\n%s\r\n\r\n" % headers)
 
-    do_POST = do_GET
+    do_POST = do_PUT = do_DELETE = do_GET
+
+
+def port_of(response: Response) -> int:
+    return int(response.headers["port"])
 
 
 def request(method: str, key: str = "k", **options: Any) -> Request:
@@ -103,7 +116,7 @@ class Shared:
 
         async def test_a_response_that_stops_halfway_is_hedged_and_aborted(self) -> None:
             await self.warm_up(slow := MockNode("/k"), fast := MockNode())
-            self.assertEqual((await self.send(request("GET"))).url.port, fast.server_port)
+            self.assertEqual(port_of(await self.send(request("GET"))), fast.server_port)
             await asyncio.to_thread(slow.hung_up.acquire)
 
         async def test_an_aborted_tls_connection_spares_the_others_of_its_thread(self) -> None:
@@ -130,8 +143,8 @@ class Shared:
         async def test_a_write_that_cannot_connect_goes_to_the_next_node(self) -> None:
             silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
             await self.warm_up(MockNode(), other := MockNode())
-            self.transport.state().nodes._nodes[0].url = f"https://127.0.0.1:{silent.getsockname()[1]}"
-            self.assertEqual((await self.send(request("POST"))).url.port, other.server_port)
+            self.transport.state().nodes._nodes[0].address = Address.of(f"https://127.0.0.1:{silent.getsockname()[1]}")
+            self.assertEqual(port_of(await self.send(request("POST"))), other.server_port)
 
         async def test_a_long_poll_is_not_hedged_and_outlasts_the_timeout(self) -> None:
             await self.warm_up(MockNode("/k"), MockNode())
@@ -141,7 +154,7 @@ class Shared:
             await self.warm_up(sick := MockNode("/k"), other := MockNode())
             sick.health = b"cut-off"
             with patch("coterie._transport.PROBE_INTERVAL", 0):
-                self.assertEqual((await self.send(request("GET", wait=TIMEOUT))).url.port, other.server_port)
+                self.assertEqual(port_of(await self.send(request("GET", wait=TIMEOUT))), other.server_port)
 
         async def test_closing_ends_a_long_poll(self) -> None:
             await self.warm_up(node := MockNode())
@@ -168,10 +181,39 @@ class Shared:
             task.cancel()
             await self.transport.state().io.wait([task], TIMEOUT)
 
-        async def test_a_body_does_not_wait_for_an_acknowledgement(self) -> None:
-            await self.warm_up(MockNode())
-            stream = (await self.send(request("POST"))).extensions["network_stream"]
-            self.assertTrue(stream.get_extra_info("socket").getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY))
+        async def test_a_broken_connection_does_not_repeat_a_write(self) -> None:
+            for method in "PUT", "DELETE":
+                await self.warm_up(node := MockNode())
+                node.last_words = b""
+                await self.fails(request(method), "unreachable", True)
+                self.assertEqual([each.command for each in node.received], ["GET", method])
+
+        async def test_a_truncated_response_is_no_success(self) -> None:
+            self.connect((node := MockNode()).url)
+            for rest in b"Coterie-Con", b"A: b\r\n", b"Content-Length: 9\r\n\r\nhalf":
+                node.last_words = b"HTTP/1.1 200 OK\r\n" + rest
+                await self.fails(request("PUT"), "unreachable", True)
+
+        async def test_a_proxy_may_compress_a_response_and_send_it_in_chunks(self) -> None:
+            self.connect((node := MockNode()).url + "/preéfix")
+            body, headers = gzip.compress(b"a: b\n"), b"content-encoding: gzip\r\nTransfer-Encoding: chunked\r\nA:b:c "
+            node.last_words = b"HTTP/1.1 200 OK: yes\r\n%s\r\n\r\n%x\r\n%s\r\n0\r\n\r\n" % (headers, len(body), body)
+            response = await self.send(request("POST", "%2E%2E%2F?a=%26"))
+            self.assertEqual((response.text, response.headers["a"].strip()), ("a: b\n", "b:c"))
+            self.assertEqual(node.received[0].path, "/pre%C3%A9fix/v1/kv/b/%2E%2E%2F?a=%26")
+            self.assertNotIn("Content-Type", node.received[0].headers)
+
+        async def test_a_connection_that_was_closed_while_idle_is_replaced(self) -> None:
+            await self.warm_up(node := MockNode())
+            self.transport.attempts = 1
+            node.received[0].connection.shutdown(socket.SHUT_RDWR)
+            await self.send(request("POST"))
+
+        async def test_requests_share_a_connection(self) -> None:
+            await self.warm_up(node := MockNode())
+            await self.send(request("GET"))
+            await self.send(request("POST"))
+            self.assertEqual(len({each.client_address for each in node.received}), 1)
 
 
 class Blocking(Shared.Rules):
@@ -179,15 +221,15 @@ class Blocking(Shared.Rules):
 
     async def test_a_request_runs_on_the_calling_thread_and_its_hedge_in_the_same_context(self) -> None:
         await self.warm_up(MockNode("/k"), MockNode())
-        handle, caller, seen = httpx.HTTPTransport.handle_request, get_ident(), set()
+        send, caller, seen = Connection.send, get_ident(), set()
 
-        def record(transport: httpx.HTTPTransport, message: httpx.Request) -> httpx.Response:
-            if message.url.path.endswith("/k"):
+        def record(connection: Connection, exchange: Exchange, timeout: float | None) -> Response:
+            if exchange.target.endswith("/k"):
                 seen.add((get_ident() == caller, CALLER.get()))
-            return handle(transport, message)
+            return send(connection, exchange, timeout)
 
         CALLER.set("ann")
-        with patch.object(httpx.HTTPTransport, "handle_request", record):
+        with patch.object(Connection, "send", record):
             run(self.send(request("GET")))
         self.assertEqual(seen, {(True, "ann"), (False, "ann")})
 
@@ -197,11 +239,16 @@ class Blocking(Shared.Rules):
         with patch("coterie._nodes.HedgeBudget.delay", return_value=TIMEOUT), patch("coterie._blocking.Thread", None):
             run(self.send(request("GET")))
 
-    async def test_a_connection_that_was_closed_while_idle_is_replaced(self) -> None:
+    async def test_a_body_does_not_wait_for_an_acknowledgement(self) -> None:
         await self.warm_up(MockNode())
-        self.transport.attempts = 1
-        run(self.send(request("GET"))).extensions["network_stream"].get_extra_info("socket").shutdown(socket.SHUT_RD)
-        run(self.send(request("POST")))
+        io: Any = self.transport.state().io
+        [[connection]] = io._pool._idle.values()
+        self.assertTrue(connection.http.sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY))
+
+    async def test_a_rejection_is_read_although_the_upload_has_failed(self) -> None:
+        await self.warm_up(node := MockNode())
+        node.last_words = b"HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n"
+        await self.fails(request("PUT", body=bytes(32 << 20)), "http-413", False)
 
     async def test_the_exception_of_a_signal_handler_reaches_the_caller(self) -> None:
         await self.warm_up(node := MockNode())
@@ -224,7 +271,7 @@ class Blocking(Shared.Rules):
 class Asyncio(Shared.Rules):
     kind = AsyncTransport
 
-    async def occupy(self, node: MockNode) -> list[asyncio.Task[httpx.Response]]:
+    async def occupy(self, node: MockNode) -> list[asyncio.Task[Response]]:
         writes = [asyncio.create_task(self.send(request("POST", "held"))) for _ in range(MAX_IDLE_PER_NODE)]
         await asyncio.to_thread(lambda: [node.held.acquire() for _ in writes])
         return writes
@@ -250,14 +297,16 @@ class Asyncio(Shared.Rules):
         frozen.holds = ""
         writes = [asyncio.create_task(self.send(request("POST"))) for _ in range(3 * MAX_IDLE_PER_NODE)]
         responses = await asyncio.gather(*writes[MAX_IDLE_PER_NODE:])
-        self.assertEqual({response.url.port for response in responses}, {other.server_port})
+        self.assertEqual({port_of(response) for response in responses}, {other.server_port})
         for write in writes:
             write.cancel()
 
     def test_a_client_is_older_than_its_event_loops(self) -> None:
         transport = AsyncTransport([MockNode().url], TLS, {}, TIMEOUT, 1, None, False)
-        for _ in range(2):
-            asyncio.run(transport.send(request("POST")))
+        with self.assertNoLogs("asyncio", "ERROR"):
+            for _ in range(2):
+                asyncio.run(transport.send(request("POST")))
+            gc.collect()
         self.assertEqual(len(transport._states), 1)
 
 

@@ -40,7 +40,7 @@ record ClientShell(Path directory, Map<String, String> variables) {
 
     void assumeToolsAreInstalled() throws IOException, InterruptedException {
         String check =
-                "command -v npm; command -v openssl; \"$PYTHON\" -c 'import build, httpx, pip, pytest, wheel'";
+                "command -v npm; command -v openssl; \"$PYTHON\" -c 'import aiohttp, anyio, build, pip, pytest, wheel'";
         assumeTrue(
                 System.getenv("CI") != null || command(check).start().waitFor() == 0,
                 "npm, openssl or a Python package is not installed");

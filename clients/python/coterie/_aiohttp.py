@@ -1,0 +1,113 @@
+"""The asyncio client's requests, with aiohttp."""
+
+import asyncio
+import ssl
+from contextlib import suppress
+from contextvars import ContextVar
+from dataclasses import dataclass
+from inspect import signature
+from io import BytesIO
+from os import getpid
+from typing import Any
+from weakref import WeakSet, finalize
+
+from aiohttp import ClientSession, ClientTimeout, DummyCookieJar, ServerDisconnectedError, TCPConnector
+from aiohttp.connector import Connection
+from yarl import URL
+
+from ._connections import MAX_IDLE_SECONDS, Exchange, is_readable
+from ._response import Response
+
+# A context has up to 24 KiB. aiohttp 3.8 lacks this setting, and accepts 8 KiB.
+_LIMITS: dict[str, Any] = {"max_field_size": 65_536} if "max_field_size" in signature(ClientSession).parameters else {}
+_MAX_PLAIN_BODY_BYTES = 1 << 20  # aiohttp warns of a larger body unless it is a stream
+
+
+@dataclass(slots=True)
+class _Sending:
+    exchange: Exchange
+    transport: asyncio.Transport | None = None
+
+
+_sending: ContextVar[_Sending] = ContextVar("sending")
+
+
+class _Connector(TCPConnector):
+    """Tells the exchange when it gets a connection, and gives it only one."""
+
+    def __init__(self, tls: ssl.SSLContext) -> None:
+        self._process, self._event_loop = getpid(), asyncio.get_running_loop()
+        self._used: WeakSet[object] = WeakSet()
+        super().__init__(ssl=tls, limit=0, keepalive_timeout=MAX_IDLE_SECONDS, use_dns_cache=False)
+
+    async def connect(self, *arguments: Any, **options: Any) -> Connection:
+        sending = _sending.get()
+        if sending.exchange.was_sent:
+            # After a broken connection, aiohttp repeats a PUT or a DELETE, although it may have been applied.
+            raise ServerDisconnectedError()
+        connection = await super().connect(*arguments, **options)
+        while self._is_stale(connection):
+            connection.close()
+            connection = await super().connect(*arguments, **options)
+        self._used.add(connection.protocol)
+        sending.transport = connection.transport
+        try:
+            sending.exchange.begin()
+        except ConnectionAbortedError:
+            connection.close()
+            raise
+        return connection
+
+    def _is_stale(self, connection: Connection) -> bool:
+        """aiohttp learns that the node has closed an idle connection only while the event loop runs."""
+        if connection.protocol not in self._used:
+            return False
+        sock = connection.transport and connection.transport.get_extra_info("socket")
+        return not sock or is_readable(sock.fileno())
+
+    def __del__(self, *_: Any) -> None:
+        """Leaves alone the connections of an ended loop, and those that a child process shares with its parent."""
+        if self._process == getpid() and self._event_loop.is_running():
+            super().__del__()
+
+
+class Session:
+    """The connections of one event loop."""
+
+    def __init__(self, tls: ssl.SSLContext) -> None:
+        self._session = ClientSession(connector=_Connector(tls), cookie_jar=DummyCookieJar(), **_LIMITS)
+        # A client may outlive its event loops, whose sessions would then log that they were not closed.
+        finalize(self, self._session.detach)
+
+    async def perform(self, exchange: Exchange) -> None:
+        """Sets the outcome. Only connecting has a timeout."""
+        address, body, sending = exchange.address, exchange.body, _Sending(exchange)
+        token = _sending.set(sending)
+        try:
+            async with self._session.request(
+                exchange.method,
+                URL(f"{address.scheme}://{address.authority}{exchange.target}", encoded=True),
+                headers=exchange.headers,
+                data=BytesIO(body) if len(body) > _MAX_PLAIN_BODY_BYTES else body or None,
+                skip_auto_headers=_skipped_headers(exchange),
+                allow_redirects=False,
+                timeout=ClientTimeout(sock_connect=exchange.connect_timeout),
+            ) as response:
+                exchange.outcome = Response(response.status, response.headers, await response.read())
+        except Exception as error:
+            exchange.outcome = error
+        finally:
+            if sending.transport and sending.transport.is_closing():
+                # A closing transport would still send the rest of the request, and wait for a frozen node.
+                with suppress(AttributeError):  # of a TLS transport that has already ended
+                    sending.transport.abort()
+            with suppress(ValueError):  # The garbage collector closes an abandoned coroutine in another context.
+                _sending.reset(token)
+
+    async def close(self) -> None:
+        await self._session.close()
+
+
+def _skipped_headers(exchange: Exchange) -> tuple[str] | None:
+    """aiohttp would give a write a content type of its own."""
+    return None if exchange.method == "GET" or "content-type" in exchange.headers else ("Content-Type",)
