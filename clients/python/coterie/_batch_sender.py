@@ -9,7 +9,7 @@ from threading import Event
 from time import time
 from typing import Any, Generic, TypeVar
 
-from ._documents import Document, Sibling, parse
+from ._documents import Document, Parser, Sibling
 from ._errors import RETRIABLE, CoterieError, is_rejection, problem
 from ._keys import AsyncKeys, latest
 from ._request import AttemptTag
@@ -96,8 +96,8 @@ class Item:
         error.may_have_applied = self.is_unknown()
         self.result.error = error
 
-    def record(self, line: bytes, was_resent: bool) -> None:
-        entry, result = parse(line, "status", True), self.result
+    def record(self, entry: Document, was_resent: bool) -> None:
+        result = self.result
         if entry.get("partial"):
             self.bucket._check_partial(entry.get("partialRead"), is_delete=self.value is None)
         elif not self.is_read:
@@ -209,10 +209,10 @@ async def _send_part(sender: Sender, part: list[Item], tag: AttemptTag | None) -
         for item in part:
             item.fail(CoterieError("cancelled", "the batch's send was interrupted", 0, True), False)
         raise
-    is_unknown = False
+    is_unknown, parser = False, Parser()
     for item, line in zip(part, chain(response.content.split(b"\n"), repeat(b""))):
         try:
-            item.record(line, resent.is_set())
+            item.record(parser.parse(line, "status", True), resent.is_set())
         except CoterieError as error:
             item.fail(error, resent.is_set())
             is_unknown |= error.may_have_applied and error.status in RETRIABLE

@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
-from typing import Generic, TypeVar
+from typing import Generic, TypeVar, cast
 from uuid import uuid4
 
 from ._arguments import Duration, Expiry, expiry_fields, expiry_headers, require, valid_key
@@ -143,6 +143,8 @@ class AsyncValues(AsyncKeys[T]):
         return sibling.body
 
     def _decode(self, sibling: Sibling) -> T:
+        if self._codec is JSON and sibling.parsed is not None and sibling.content_type[:5].lower() != "text/":
+            return cast(T, sibling.parsed)
         value = self._codec.decode(self._input(sibling))
         if value is None:
             raise ValueError("it is null")

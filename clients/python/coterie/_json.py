@@ -42,6 +42,11 @@ def decode(body: bytes) -> Any:
     return _DECODER.decode(_source(body))
 
 
+def decode_at(text: str, start: int) -> tuple[Any, int]:
+    """Returns the value that begins at `start`, and its end."""
+    return _DECODER.raw_decode(text, start)
+
+
 def require_unique_fields(body: bytes) -> None:
     _DUPLICATE_FINDER.decode(_source(body))
 

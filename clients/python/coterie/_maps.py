@@ -105,5 +105,5 @@ class AsyncMapBucket(AsyncKeys[MapValue]):
     def _decode(self, sibling: Sibling) -> MapValue:
         if not sibling.is_map:
             raise ConflictError("conflict", "the key has a plain value, not a map", 409)
-        sections = JSON.decode(sibling.body)
+        sections = sibling.parsed or JSON.decode(sibling.body)
         return MapValue(**{field.name: sections[field.name] for field in fields(MapValue) if field.name in sections})

@@ -10,8 +10,9 @@ from random import Random
 from threading import Thread
 from typing import Any
 from unittest import TestCase, main
+from unittest.mock import patch
 
-from coterie import BYTES, JSON, TEXT, Codec, Coterie, DecodeError
+from coterie import BYTES, JSON, TEXT, Codec, Coterie, DecodeError, Versioned
 
 SEEDS = range(400)
 NAMES = ["a", "b", "1", "", "\\u0061", "\\ud800"]
@@ -47,6 +48,10 @@ class OneValue(BaseHTTPRequestHandler):
         headers = f"HTTP/1.1 200 OK\r\nContent-Type: {kind}\r\nContent-Length: {len(body)}\r\n\r\n"
         self.wfile.write(headers.encode() + body)
 
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.do_GET()
+
     def do_PUT(self) -> None:
         OneValue.stored = self.headers["Content-Type"], self.rfile.read(int(self.headers["Content-Length"]))
         self.wfile.write(b"HTTP/1.1 204 No Content\r\n\r\n")
@@ -63,6 +68,18 @@ def rewrite(codec: Codec[Any], kind: str, body: bytes) -> tuple[str, bytes]:
     written = bucket.update("k", lambda value: value)
     bucket.put(written, written.value)
     return OneValue.stored
+
+
+def entries(codec: Codec[Any], *sources: str) -> list[Versioned[Any]]:
+    """Reads the values with a range, and again with a batch."""
+    sibling = '{"status":200,"key":"k","siblings":[{"contentType":"application/json","json":%s}]}'
+    documents, bucket, batch = [sibling % each for each in sources], client.bucket("b", codec=codec), client.batch()
+    OneValue.stored = "", ('{"keys":[%s]}' % ",".join(documents)).encode()
+    listed = list(bucket.range())
+    OneValue.stored = "", "\n".join(documents).encode()
+    results = [batch.get(bucket, "k") for _ in sources]
+    batch.flush()
+    return listed + [result.get() for result in results]
 
 
 def source(random: Random, depth: int = 0) -> str:
@@ -114,6 +131,25 @@ class RoundTrips(TestCase):
             rewritten += 1
             self.assertEqual((exact(written), kind), (exact(stored), "application/geo+json"), seed)
         self.assertGreater(rewritten, len(SEEDS) / 3)
+
+    def test_a_value_in_a_document_is_read_as_it_is_alone(self) -> None:
+        sources = [" " * (seed % 3) + source(Random(seed)) + "\t" * (seed % 2) for seed in SEEDS]
+        self.assertEqual([entry.value for entry in entries(TEXT, *sources)], 2 * sources)
+        alone = [JSON.decode(each.encode()) for each in sources]
+        self.assertEqual(repr(normal([entry.value for entry in entries(JSON, *sources)])), repr(normal(2 * alone)))
+
+    def test_a_value_in_a_document_is_parsed_once(self) -> None:
+        numbers: list[str] = []
+        with patch("coterie._json._DECODER", json.JSONDecoder(parse_float=numbers.append)) as decoder:
+            with patch.object(decoder, "decode", None):
+                self.assertEqual([entry.value for entry in entries(JSON, "[0.5]", " [1.5] ")], [[None]] * 4)
+        self.assertEqual(numbers, 2 * ["0.5", "1.5"])
+
+    def test_a_value_beyond_the_limits_of_python_fails_alone(self) -> None:
+        for odd in "9" * 5000, "null", "[" * 200_000 + "]" * 200_000:
+            first, second = entries(JSON, odd, "[1]")[:2]
+            self.assertRaises(DecodeError, lambda: first.value)
+            self.assertEqual((second.value, entries(TEXT, odd)[0].value), ([1], odd))
 
     def test_a_value_is_read_back_unchanged_or_not_written(self) -> None:
         written = 0

@@ -186,6 +186,16 @@ class Shared:
                     await resolved(call())
             self.assertNotIn("PUT", self.methods())
 
+        async def test_each_read_of_a_key_returns_its_own_copy(self) -> None:
+            self.rival.overwrite("a", [1])
+            a, b = self.bank.key("a"), self.bank.key("b")
+
+            def change_and_read(tx: Transaction) -> Any:
+                (tx.get(a) or []).append(2)
+                return tx.get(a)
+
+            self.assertEqual(await resolved(self.client.transact([a, b], change_and_read)), [1])
+
         async def test_once_holds_through_a_lost_race_and_unknown_outcomes(self) -> None:
             async def race(send: Send, request: Request) -> Response:
                 self.rival.overwrite("a", 10)
