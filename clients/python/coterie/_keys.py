@@ -346,9 +346,10 @@ class AsyncKeys(ABC, Generic[T]):
         return PrecedingRead(lacks_primaries=True)
 
     async def _replace_all(self, write: Write) -> Response | None:
-        """Reads the context first, because only a write with a context can be resent."""
-        read = await self._read_before_write(write.key, self._sender)
-        if not read.lacks_primaries:
+        """Reads the context first if the write may be resent, which needs one. Otherwise, the node reads."""
+        resends = self._sender.may_resend and self._sender.transport.attempts > 1
+        read = await self._read_before_write(write.key, self._sender) if resends else None
+        if read and not read.lacks_primaries:
             try:
                 response = await self._replace(write, read.context)
                 if self._report_partial(read.lacks_overlap):
