@@ -28,7 +28,8 @@ class Coterie:
     """A client for the nodes at `urls`. Create one, share it among threads and forks, and close it at the end.
 
     A request has up to `attempts` attempts of `timeout` seconds each. The client stays in `region`, which defaults to
-    that of the first ready node.
+    that of the first ready node. With `direct_routing`, it discovers the members, and sends a request to a replica of
+    its key.
     """
 
     def __init__(
@@ -41,6 +42,7 @@ class Coterie:
         region: str | None = None,
         fail_over_to_other_regions: bool = False,
         headers: Mapping[str, str] | None = None,
+        direct_routing: bool = True,
     ) -> None:
         self._async = _NeverSuspending(
             *urls,
@@ -51,6 +53,7 @@ class Coterie:
             region=region,
             fail_over_to_other_regions=fail_over_to_other_regions,
             headers=headers,
+            direct_routing=direct_routing,
         )
         self._transport = self._async._transport
 

@@ -87,6 +87,7 @@ class AsyncCoterie:
         region: str | None = None,
         fail_over_to_other_regions: bool = False,
         headers: Mapping[str, str] | None = None,
+        direct_routing: bool = True,
     ) -> None:
         if not urls:
             raise ValueError("at least one URL is required")
@@ -104,6 +105,7 @@ class AsyncCoterie:
             positive("attempts", attempts),
             require("region", region, str | None, "a str"),
             fail_over_to_other_regions,
+            require("direct_routing", direct_routing, bool, "a bool"),
         )
         self._sender = Sender(self._transport, {}).with_headers(valid_headers(headers))
         if REQUEST_ID in self._sender.headers:

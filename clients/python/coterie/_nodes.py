@@ -29,7 +29,10 @@ def _reports_sickness(response: Response) -> bool:
 
 
 class Node:
-    def __init__(self, url: str, io: IO) -> None:
+    def __init__(self, url: str, io: IO, cluster: str | None = None) -> None:
+        """A discovered member has a `cluster`, so that another cluster at its address rejects its requests."""
+        self.is_discovered = cluster is not None
+        self.headers = {"coterie-cluster": cluster} if cluster else {}
         self.url = url.rstrip("/")
         self.address = Address.of(url)
         self.region: str | None = None
@@ -60,6 +63,11 @@ class Node:
         if _reports_sickness(response):
             self.sick = True
 
+    def forget(self) -> None:
+        """Makes a member unknown again, until a later probe identifies it."""
+        with self._lock:
+            self.region, self._probed_at = None, monotonic()
+
     def probe(self, at_most_every: float = 0) -> Task:
         with self._lock:
             if self._probe is None or (self._probe.done() and monotonic() - self._probed_at >= at_most_every):
@@ -69,7 +77,8 @@ class Node:
             return self._probe
 
     async def _run_probe(self) -> None:
-        exchange = Exchange(self.address, "GET", "/health/ready", USER_AGENT, b"", PROBE_TIMEOUT, PROBE_TIMEOUT)
+        headers = USER_AGENT | self.headers
+        exchange = Exchange(self.address, "GET", "/health/ready", headers, b"", PROBE_TIMEOUT, PROBE_TIMEOUT)
         await self._io.perform(exchange)
         if isinstance(response := exchange.outcome, Exception):
             self.failed, self.probe_failure = True, response

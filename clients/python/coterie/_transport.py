@@ -20,6 +20,7 @@ from ._io import CHECK_INTERVAL, IO, Task, Work
 from ._nodes import PROBE_INTERVAL, HedgeBudget, Node, NodeSelector
 from ._request import ATTEMPT, Request
 from ._response import Response
+from ._routing import Router
 from ._version import USER_AGENT
 
 # Times are in seconds.
@@ -28,6 +29,8 @@ MAX_RETRY_AFTER = 60
 MIN_UPLOAD_BYTES_PER_SECOND = 64_000
 
 _HEADERS = {"accept-encoding": "gzip"} | USER_AGENT
+# A proxy at the given URLs may add what the member has missed, such as an access token or another host name.
+_NEEDS_PROXY = (401, 403, 421)
 _KEY = re.compile("/v1/(kv|strong)/[^/?]+/[^?]")
 
 
@@ -38,6 +41,7 @@ class _State:
     io: IO
     nodes: NodeSelector
     hedges: HedgeBudget
+    router: Router | None
 
 
 class Transport(ABC):
@@ -50,6 +54,7 @@ class Transport(ABC):
         attempts: int,
         region: str | None,
         fail_over: bool,
+        direct_routing: bool,
     ) -> None:
         self.headers = _HEADERS | _lower_case(headers)
         self.timeout = timeout
@@ -60,6 +65,7 @@ class Transport(ABC):
         self._tls = tls
         self._region = region
         self._fail_over = fail_over
+        self._direct_routing = direct_routing
         # Inherited states stay referenced and are never closed, because a daemon may have reused their descriptors.
         self._states: dict[tuple[int, AbstractEventLoop | None], _State] = {}
 
@@ -104,9 +110,13 @@ class Transport(ABC):
             if process == getpid() and loop and loop.is_closed():
                 self._states.pop((process, loop), None)
         io = self._create_io()
-        nodes = NodeSelector([Node(url, io) for url in self._urls], self._region, self._fail_over)
+        given = [Node(url, io) for url in self._urls]
+        nodes = NodeSelector(given, self._region, self._fail_over)
+        # A path prefix shows that a proxy is meant to get the requests.
+        is_direct = self._direct_routing and not any(node.address.prefix for node in given)
+        router = Router(given, nodes, io, self.send) if is_direct else None
         # setdefault is atomic. A lock could have been held at the fork.
-        return self._states.setdefault(owner, _State(io, nodes, HedgeBudget()))
+        return self._states.setdefault(owner, _State(io, nodes, HedgeBudget(), router))
 
     def _loop(self) -> AbstractEventLoop | None:
         return None
@@ -139,7 +149,7 @@ class _Call:
 
     def __init__(self, transport: Transport, request: Request) -> None:
         state = transport.state()
-        self.io, self.nodes, self.hedges = state.io, state.nodes, state.hedges
+        self.io, self.nodes, self.hedges, self.router = state.io, state.nodes, state.hedges, state.router
         self.transport = transport
         self.request = request
         self.is_read = request.read_only or request.method in ("GET", "HEAD")
@@ -147,6 +157,8 @@ class _Call:
         self.timeout = request.timeout or transport.timeout
         self.deadline = inf if request.deadline is None else request.deadline
         self.turn = next(transport.turns)
+        self.attempts = transport.attempts
+        self.uses_probes = self.nodes.uses_probes
         self.retry_until = monotonic() + MAX_RETRY_WINDOW
         self.tried: list[Node] = []
         self.running: list[_Attempt] = []
@@ -154,13 +166,16 @@ class _Call:
         self.failures: dict[Node, str] = {}
         self.untrusted: set[Node] = set()
         self.may_have_applied = self.has_ended = False
-        self.resend = self.is_read or (None if callable(request.resend) else request.resend)
+        resend = transport.attempts > 1 and request.resend
+        self.resend = self.is_read or (None if callable(resend) else resend)
         self.resend_lookup: Task | None = None
 
     async def run(self) -> Response:
         while True:
             result = await self.attempt()
             if isinstance(result, Response):
+                if self.router:
+                    self.router.on_response(self.request, result)
                 return result
             if not self.has_attempts_left():
                 raise result
@@ -207,13 +222,13 @@ class _Call:
             expires += pause
         reserve = (expires - monotonic()) / 2
         # A request keeps its place in the queue, where it uses up one attempt after the other.
-        later_attempts = (self.transport.attempts - len(self.tried)) * self.timeout
+        later_attempts = (self.attempts - len(self.tried) - node.is_discovered) * self.timeout
         patience = self.left(min(reserve + later_attempts, self.retry_until - monotonic()))
         is_queued = self.request.wait is None
         admitted = not is_queued or await self.io.admit(node.url, patience, partial(self.is_replaceable, node))
         try:
             self.require_open()
-            while expires - monotonic() < reserve and self.has_attempts_left():
+            while expires - monotonic() < reserve and self.has_attempts_left(spare=node.is_discovered):
                 self.tried.append(node)
                 expires += self.timeout
             if not admitted:
@@ -229,6 +244,10 @@ class _Call:
         return node.is_down() and bool(self.alternative(node))
 
     async def choose(self, expires: float) -> tuple[Node, Exception | None]:
+        if self.router and not self.tried and (replica := self.router.replica(self.request.target)):
+            self.uses_probes = True
+            self.attempts += replica.is_discovered  # The given URLs keep all their attempts.
+            return replica, None
         probed: dict[Node, Exception | None] = {}
         unidentified = self.nodes.unidentified()
         while node := self.nodes.choose(self.turn, self.tried):
@@ -251,7 +270,7 @@ class _Call:
         body = request.body() if callable(request.body) else request.body
         connect_timeout = max(expires - now, 0) / 2
         expires += (request.wait or 0) + len(body) / MIN_UPLOAD_BYTES_PER_SECOND
-        headers = self.transport.headers | _lower_case(request.headers)
+        headers = self.transport.headers | _lower_case(request.headers) | node.headers
         if request.tag:
             headers[ATTEMPT.lower()] = str(request.tag)
         timeout = max(expires - now, 0)
@@ -286,7 +305,7 @@ class _Call:
         # Other requests may finish after the client is closed.
         if self.request.wait is not None or monotonic() >= self.deadline:
             self.require_open()
-        if not self.nodes.uses_probes or self.transport.is_closed:
+        if not self.uses_probes or self.transport.is_closed:
             return False
         node = attempt.node
         node.probe(PROBE_INTERVAL if self.request.wait else CHECK_INTERVAL)
@@ -294,6 +313,8 @@ class _Call:
         if len(self.running) > 1 or not (other := self.alternative(node)):
             return False
         misses_changes = self.is_read and self.request.wait and node.sick and not other.sick
+        if node.is_discovered and node.is_suspect() and attempt.exchange.withdraw():
+            return True
         if misses_changes or (frozen and (self.request.leaves_frozen_node or attempt.exchange.withdraw())):
             return True
         # A sick node must not overtake a healthy one, because its response may be stale.
@@ -310,6 +331,8 @@ class _Call:
         """Returns another node that can get the request now."""
         unusable = [node, *self.nodes.unidentified()]
         other = self.nodes.choose(self.turn, self.tried)
+        if other and other.is_down():
+            other.probe(PROBE_INTERVAL)  # The selector does not probe a single URL.
         if not other or other in unusable or other.is_down() or self.not_before.get(other, 0) > monotonic():
             return None
         return other if self.has_attempts_left() else None
@@ -335,12 +358,14 @@ class _Call:
         if self.request.may_be_missing and is_absent(response):
             return response
         error = problem(response, self.is_read, self.may_have_applied or bool(self.running))
-        if status >= 500 and self.nodes.uses_probes:
+        if status >= 500 and self.uses_probes:
             node.probe(CHECK_INTERVAL)
         header = response.headers.get("Retry-After", "")
         retry_after = int(header) if re.fullmatch("[0-9]{1,9}", header) else 0
         error._retry_after = min(retry_after, MAX_RETRY_AFTER)
-        if status not in RETRIABLE or retry_after > MAX_RETRY_AFTER:
+        if node.is_discovered and (status in _NEEDS_PROXY or error.code == "http-404"):
+            node.forget()
+        elif status not in RETRIABLE or retry_after > MAX_RETRY_AFTER:
             raise error
         if retry_after:
             self.not_before[node] = monotonic() + retry_after + self.pause()
@@ -381,8 +406,8 @@ class _Call:
         """Shortens a wait to the call's deadline."""
         return max(min(seconds, self.deadline - monotonic()), 0)
 
-    def has_attempts_left(self) -> bool:
-        return len(self.tried) < self.transport.attempts and monotonic() < self.retry_until
+    def has_attempts_left(self, spare: int = 0) -> bool:
+        return len(self.tried) + spare < self.attempts and monotonic() < self.retry_until
 
     def pause(self) -> float:
         return uniform(0.5, 1) * 0.025 * (1 << min(len(self.tried), 6))

@@ -99,10 +99,13 @@ class Cluster:
         return self._urls[node]
 
     def client(self, *nodes: str) -> Coterie:
-        """A shared client of the given nodes, or of all if none is given. Do not close it: the fixture does."""
+        """A shared client of the given nodes, or of all if none is given. Do not close it: the fixture does.
+
+        A client of given nodes sends nothing to the others, so a test can put it on one side of a partition.
+        """
         urls = tuple(map(self.url, nodes or self._urls))
         if urls not in self._clients:
-            self._clients[urls] = Coterie(*urls)
+            self._clients[urls] = Coterie(*urls, direct_routing=not nodes)
         return self._clients[urls]
 
     def kill(self, node: str) -> None:

@@ -44,7 +44,7 @@ class Calls(TestCase):
     def test_a_write_that_will_not_be_resent_takes_one_round_trip(self) -> None:
         cases = (1, True, "PUT DELETE"), (5, False, "PUT DELETE"), (2, True, "HEAD PUT HEAD DELETE")
         for attempts, resend, methods in cases:
-            writer = self.enterContext(Coterie(*URLS, timeout=60, attempts=attempts))
+            writer = self.enterContext(Coterie(*URLS, timeout=60, attempts=attempts, direct_routing=False))
             bucket: Bucket[int] = writer.bucket(self.plain.name, options=Options(w="all", resend=resend))
             self.plain.add("k", 9)
             with patch.object(writer._transport, "send", wraps=writer._transport.send) as send:

@@ -102,7 +102,7 @@ urls, secure_url, ca, token = sys.argv[1:]
 plain = partial(Coterie, *urls.split(","), timeout=TIMEOUT)
 secure = partial(Coterie, secure_url, tls=ssl.create_default_context(cafile=ca), token=token, timeout=TIMEOUT)
 each_process_gets_its_own_responses(secure())
-the_parents_connection_survives(secure())
+the_parents_connection_survives(secure(direct_routing=False))  # Fetching the ring could open a second connection.
 each_process_gets_its_own_responses(plain())
 a_child_ignores_held_locks_and_pending_probes(plain())
 a_child_stays_in_the_region(plain())

@@ -39,7 +39,8 @@ class Shared:
         async def asyncSetUp(self) -> None:
             asyncio.get_running_loop().set_debug(False)
             self.name = str(uuid4())
-            self.client = self.kind(*URLS, timeout=60)
+            # The requests are counted, so none may fetch the ring.
+            self.client = self.kind(*URLS, timeout=60, direct_routing=False)
             self.bank, self.rival = self.client.strong_bucket(self.name), other.strong_bucket(self.name)
             self.sent: list[Request] = []
             self.faults: dict[int, Callable[[Send, Request], Awaitable[Response]]] = {}

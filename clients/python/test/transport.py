@@ -97,7 +97,7 @@ class Shared:
             asyncio.get_running_loop().set_debug(False)
 
         def connect(self, *urls: str) -> None:
-            self.transport = self.kind(urls, TLS, {}, TIMEOUT, 5, None, False)
+            self.transport = self.kind(urls, TLS, {}, TIMEOUT, 5, None, False, False)
             self.send = self.transport.send
             self.addAsyncCleanup(self.transport.close)
 
@@ -302,7 +302,7 @@ class Asyncio(Shared.Rules):
             write.cancel()
 
     def test_a_client_is_older_than_its_event_loops(self) -> None:
-        transport = AsyncTransport([MockNode().url], TLS, {}, TIMEOUT, 1, None, False)
+        transport = AsyncTransport([MockNode().url], TLS, {}, TIMEOUT, 1, None, False, False)
         with self.assertNoLogs("asyncio", "ERROR"):
             for _ in range(2):
                 asyncio.run(transport.send(request("POST")))

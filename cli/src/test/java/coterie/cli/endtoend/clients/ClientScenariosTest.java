@@ -269,6 +269,7 @@ class ClientScenariosTest {
                 "lifetimes.py",
                 "batches.py",
                 "round_trips.py",
+                "routing.py",
                 "inputs.js",
                 "calls.js",
                 "transactions.js",

@@ -186,6 +186,8 @@ final class ScriptedNodes {
         if (path.equals("/health/ready")) {
             request.response().putHeader("Coterie-Region", node.equals("C") ? "west" : "east");
             respond(request, state.equals("cut-off") ? 503 : 200, "{}");
+        } else if (path.equals("/v1/cluster")) {
+            problem(request, 403, "forbidden", "not-applied");
         } else if (path.startsWith("/v1/buckets/") && request.method().name().equals("GET")) {
             String conflict = path.endsWith("/last-write-wins") ? "last-write-wins" : "siblings";
             respond(request, 200, "{\"conflict\":\"" + conflict + "\"}");
