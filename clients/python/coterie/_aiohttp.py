@@ -18,7 +18,7 @@ from yarl import URL
 from ._connections import MAX_IDLE_SECONDS, Exchange, is_readable
 from ._response import Response
 
-# A context has up to 24 KiB. aiohttp 3.8 lacks this setting, and accepts 8 KiB.
+# A context has up to 24 KiB. Debian 12's aiohttp 3.8 lacks this setting, and accepts 8 KiB.
 _LIMITS: dict[str, Any] = {"max_field_size": 65_536} if "max_field_size" in signature(ClientSession).parameters else {}
 _MAX_PLAIN_BODY_BYTES = 1 << 20  # aiohttp warns of a larger body unless it is a stream
 
