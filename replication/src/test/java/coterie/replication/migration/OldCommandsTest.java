@@ -10,6 +10,7 @@ import static coterie.replication.membership.metadata.ClusterVersion.V0_9;
 import static coterie.replication.membership.metadata.MetadataExamples.id;
 import static coterie.replication.migration.OldMetadata.after;
 import static coterie.replication.migration.OldMetadata.bootstrapped;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.BucketProperties;
@@ -26,6 +27,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -114,7 +116,8 @@ class OldCommandsTest {
     }
 
     private static void assertTakesEffectFrom(ClusterVersion version, Command command) {
-        ClusterMetadata older = at(ClusterVersion.values()[version.ordinal() - 1]);
+        ClusterMetadata older =
+                at(requireNonNull(new TreeSet<>(List.of(ClusterVersion.values())).lower(version)));
 
         assertThat(after(older, command)).isEqualTo(older);
         assertThat(after(at(version), command)).isNotEqualTo(at(version));

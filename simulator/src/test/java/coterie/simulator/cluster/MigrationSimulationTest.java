@@ -51,7 +51,7 @@ class MigrationSimulationTest {
             reached.add(result.reached());
             if (!result.failures().isEmpty()) {
                 failures.add(
-                        "seed %d, %s: %s".formatted(seed, result.reached(), result.failures()));
+                        "seed %s, %s: %s".formatted(seed, result.reached(), result.failures()));
             }
         }
         assertThat(String.join("\n", failures)).isEmpty();
