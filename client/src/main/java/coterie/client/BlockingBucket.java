@@ -25,38 +25,39 @@ public final class BlockingBucket<T> {
 
     /** See {@link Bucket#get(String)}. */
     public Versioned<T> get(String key) {
-        return bucket.decode(key, await(bucket.sendAwaitedGet(key)));
+        return bucket.decode(key, await(bucket.sendBlockingGet(key)));
     }
 
     /** See {@link Bucket#update(String, Function)}. */
     public Versioned<T> update(String key, Function<Optional<T>, T> change) {
         return await(
-                CallingThread.<Versioned<T>>run(executor -> bucket.update(key, change, executor)));
+                CallingThread.<Versioned<T>>run(
+                        executor -> bucket.onCallingThread().update(key, change, executor)));
     }
 
     /** See {@link Bucket#put(Versioned, Object)}. */
     public Versioned<T> put(Versioned<T> previous, T value) {
-        return await(bucket.put(previous, value));
+        return await(bucket.onCallingThread().put(previous, value));
     }
 
     /** See {@link Bucket#overwrite}. */
     public Versioned<T> overwrite(String key, T value) {
-        return await(bucket.overwrite(key, value));
+        return await(bucket.onCallingThread().overwrite(key, value));
     }
 
     /** See {@link Bucket#delete(String)}. */
     public Versioned<T> delete(String key) {
-        return await(bucket.delete(key));
+        return await(bucket.onCallingThread().delete(key));
     }
 
     /** See {@link Bucket#delete(Versioned)}. */
     public Versioned<T> delete(Versioned<T> previous) {
-        return await(bucket.delete(previous));
+        return await(bucket.onCallingThread().delete(previous));
     }
 
     /** See {@link Bucket#add(String, Object)}. */
     public Versioned<T> add(String key, T value) {
-        return await(bucket.add(key, value));
+        return await(bucket.onCallingThread().add(key, value));
     }
 
     /** See {@link Bucket#tracked}. */
@@ -78,7 +79,7 @@ public final class BlockingBucket<T> {
 
     /** See {@link Bucket#range}. */
     public RangePage<T> range(Range range) {
-        return await(bucket.range(range));
+        return await(bucket.onCallingThread().range(range));
     }
 
     /**
@@ -107,12 +108,12 @@ public final class BlockingBucket<T> {
 
     /** See {@link Bucket#expiresAt}. */
     public Optional<Instant> expiresAt(String key) {
-        return await(bucket.expiresAt(key));
+        return await(bucket.onCallingThread().expiresAt(key));
     }
 
     /** See {@link Bucket#touch}. */
     public Optional<Instant> touch(String key, Duration ttl) {
-        return await(bucket.touch(key, ttl));
+        return await(bucket.onCallingThread().touch(key, ttl));
     }
 
     /** See {@link Bucket#changes(String)}. */

@@ -33,7 +33,7 @@ public final class BlockingCoterie implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             future.cancel(false);
-            throw new CoterieException(0, "interrupted", "the thread was interrupted", true, e);
+            throw CoterieException.interrupted(e);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof CoterieException problem) {
                 throw problem.withCallersStack();

@@ -32,12 +32,12 @@ public final class BlockingMapBucket {
 
     /** See {@link MapBucket#expiresAt}. */
     public Optional<Instant> expiresAt(String key) {
-        return await(maps.expiresAt(key));
+        return await(maps.onCallingThread().expiresAt(key));
     }
 
     /** See {@link MapBucket#update}. */
     public void update(String key, Consumer<MapChanges> changes) {
-        await(maps.update(key, changes));
+        await(maps.onCallingThread().update(key, changes));
     }
 
     /** See {@link Bucket#tracked}. */
@@ -51,7 +51,7 @@ public final class BlockingMapBucket {
 
     /** See {@link MapBucket#delete}. */
     public Versioned<MapValue> delete(Versioned<MapValue> previous) {
-        return await(maps.delete(previous));
+        return await(maps.onCallingThread().delete(previous));
     }
 
     /** See {@link BlockingBucket#keys}. */
@@ -61,7 +61,7 @@ public final class BlockingMapBucket {
 
     /** See {@link MapBucket#range}. */
     public RangePage<MapValue> range(Range range) {
-        return await(maps.range(range));
+        return await(maps.onCallingThread().range(range));
     }
 
     /** See {@link MapBucket#changes}. */

@@ -25,13 +25,14 @@ public final class BlockingStrongBucket<T> {
 
     /** See {@link StrongBucket#get(String)}. */
     public Versioned<T> get(String key) {
-        return bucket.decode(key, await(bucket.sendAwaitedGet(key)));
+        return bucket.decode(key, await(bucket.sendBlockingGet(key)));
     }
 
     /** See {@link StrongBucket#update(String, Function)}. */
     public Versioned<T> update(String key, Function<Optional<T>, T> change) {
         return await(
-                CallingThread.<Versioned<T>>run(executor -> bucket.update(key, change, executor)));
+                CallingThread.<Versioned<T>>run(
+                        executor -> bucket.onCallingThread().update(key, change, executor)));
     }
 
     /** See {@link StrongBucket#update(String, String, Function)}. */
@@ -43,27 +44,27 @@ public final class BlockingStrongBucket<T> {
 
     /** See {@link StrongBucket#put(Versioned, Object)}. */
     public Versioned<T> put(Versioned<T> previous, T value) {
-        return await(bucket.put(previous, value));
+        return await(bucket.onCallingThread().put(previous, value));
     }
 
     /** See {@link StrongBucket#delete(Versioned)}. */
     public Versioned<T> delete(Versioned<T> previous) {
-        return await(bucket.delete(previous));
+        return await(bucket.onCallingThread().delete(previous));
     }
 
     /** See {@link StrongBucket#put(String, Object)}. */
     public Versioned<T> put(String key, T value) {
-        return await(bucket.put(key, value));
+        return await(bucket.onCallingThread().put(key, value));
     }
 
     /** See {@link StrongBucket#delete(String)}. */
     public Versioned<T> delete(String key) {
-        return await(bucket.delete(key));
+        return await(bucket.onCallingThread().delete(key));
     }
 
     /** See {@link StrongBucket#snapshot(String...)}. */
     public List<Versioned<T>> snapshot(String... keys) {
-        return await(bucket.snapshot(keys));
+        return await(bucket.onCallingThread().snapshot(keys));
     }
 
     /** See {@link StrongBucket#snapshot(List)}. */
@@ -83,7 +84,7 @@ public final class BlockingStrongBucket<T> {
 
     /** See {@link StrongBucket#range}. */
     public RangePage<T> range(Range range) {
-        return await(bucket.range(range));
+        return await(bucket.onCallingThread().range(range));
     }
 
     /**
@@ -117,12 +118,12 @@ public final class BlockingStrongBucket<T> {
 
     /** See {@link StrongBucket#expiresAt}. */
     public Optional<Instant> expiresAt(String key) {
-        return await(bucket.expiresAt(key));
+        return await(bucket.onCallingThread().expiresAt(key));
     }
 
     /** See {@link StrongBucket#touch}. */
     public Optional<Instant> touch(String key, Duration ttl) {
-        return await(bucket.touch(key, ttl));
+        return await(bucket.onCallingThread().touch(key, ttl));
     }
 
     /** See {@link StrongBucket#changes(String)}. */

@@ -69,6 +69,11 @@ public final class Bucket<T> {
         return new Bucket<>(view, name, codec, merge, expiry);
     }
 
+    /** See {@link Coterie#onCallingThread}. */
+    Bucket<T> onCallingThread() {
+        return withClient(client.onCallingThread());
+    }
+
     /**
      * Runs writes on the view that the function gets, and adds to their result whether one was
      * resent after an unknown outcome. {@link Options#withoutResends} prevents that.
@@ -118,8 +123,8 @@ public final class Bucket<T> {
     }
 
     /** The request of a blocking get, whose caller decodes the response. */
-    CompletableFuture<Response> sendAwaitedGet(String key) {
-        return client.send(request("GET", key), RequestDispatcher.Mode.AWAITED);
+    CompletableFuture<Response> sendBlockingGet(String key) {
+        return client.onCallingThread().send(request("GET", key));
     }
 
     Versioned<T> decode(String key, Response response) {

@@ -58,7 +58,6 @@ final class Call {
     private final Transport transport;
     private final NodeSelector nodes;
     private final Request request;
-    private final HttpRequest.Builder httpRequest;
     private final Duration timeout;
     private final Duration exchangeTimeout;
     private final CallPlan plan;
@@ -77,7 +76,8 @@ final class Call {
     private final Map<String, String> failures = new LinkedHashMap<>();
     private final Map<Endpoint, Long> retryAfterNanos = new HashMap<>();
     private final List<Endpoint> tried = new ArrayList<>();
-    private final Map<Endpoint, Future<?>> nextChecks = new HashMap<>();
+    private HttpRequest.@Nullable Builder unusedTemplate;
+    private @Nullable Thread blockedCaller;
     private @Nullable CompletableFuture<Boolean> mayResend;
     private long deadlineNanos;
     private boolean isHedged;
@@ -94,7 +94,7 @@ final class Call {
         this.transport = dispatcher.transport;
         this.nodes = dispatcher.nodes;
         this.request = request;
-        this.httpRequest = HttpClients.template(request);
+        this.unusedTemplate = HttpClients.template(request);
         this.timeout = timeout;
         this.plan = plan;
         this.isRead = request.isRead() || plan.modes().contains(Mode.READ_ONLY);
@@ -133,14 +133,33 @@ final class Call {
         return isQueued && !plan.modes().contains(Mode.INTERNAL);
     }
 
-    CompletableFuture<Response> start() {
+    /**
+     * @param mayBlock whether to make the first attempt on this thread, if a connection is free
+     */
+    CompletableFuture<Response> start(boolean mayBlock) {
         if (needsRoom() && !transport.tryAccept()) {
             return CompletableFuture.failedFuture(new CompletionException(rejection()));
         }
+        if (!(mayBlock && needsRoom() && tryAttemptHere())) {
+            enqueue(this::attempt, isQueued);
+        }
         // The caller ends the call by completing its result.
         var unused = result.whenComplete((response, failure) -> finish(() -> {}, Runnable::run));
-        enqueue(this::attempt, isQueued);
         return result;
+    }
+
+    private boolean tryAttemptHere() {
+        Thread caller = Thread.currentThread();
+        setBlockedCaller(caller);
+        try {
+            return !caller.isInterrupted() && transport.tryRun(() -> run(this::attempt), position);
+        } finally {
+            setBlockedCaller(null);
+        }
+    }
+
+    private synchronized void setBlockedCaller(@Nullable Thread caller) {
+        blockedCaller = caller;
     }
 
     private synchronized CoterieException rejection() {
@@ -168,6 +187,9 @@ final class Call {
                             },
                             waitsForConnection,
                             position);
+            if (!queued.waitsForConnection()) {
+                return;
+            }
             Future<?> expiry =
                     Threads.schedule(
                             timeLeft(),
@@ -254,10 +276,19 @@ final class Call {
             CompletableFuture.anyOf(node.probe(), abort)
                     .get(min(timeout, timeLeft()).toMillis(), TimeUnit.MILLISECONDS);
             return null;
-        } catch (ExecutionException | TimeoutException | InterruptedException e) {
+        } catch (InterruptedException e) {
+            onInterrupt(e);
+            return e;
+        } catch (ExecutionException | TimeoutException e) {
             node.onFailure();
             return Objects.requireNonNullElse(e.getCause(), e);
         }
+    }
+
+    /** Only the application interrupts a thread: its own, in a blocking call. */
+    private void onInterrupt(InterruptedException cause) {
+        Thread.currentThread().interrupt();
+        fail(CoterieException.interrupted(cause));
     }
 
     /** Counts an attempt, or postpones it until the node's {@code Retry-After}. */
@@ -300,6 +331,8 @@ final class Call {
             if (!abort.isDone()) {
                 onFailure(node, e, isProbing);
             }
+        } catch (InterruptedException e) {
+            onInterrupt(e);
         } finally {
             node.inFlight.addAndGet(-connections);
         }
@@ -317,52 +350,49 @@ final class Call {
                 && (isRead || request.isIdempotent() || plan.modes().contains(Mode.IDEMPOTENT));
     }
 
-    private HttpResponse<InputStream> exchange(Endpoint node) throws IOException, TimeoutException {
+    private HttpResponse<InputStream> exchange(Endpoint node)
+            throws IOException, TimeoutException, InterruptedException {
         long startNanos = System.nanoTime();
         Duration nodeWait = plan.nodeWait();
         Request current = plan.poll() == null ? request : plan.poll().request().apply(nodeWait);
-        HttpRequest.Builder builder = HttpClients.withBody(httpRequest, current);
+        HttpRequest.Builder builder = HttpClients.withBody(takeTemplate(), current);
         if (tag != null) {
             builder.setHeader(AttemptTag.HEADER, tag.headerValue());
         }
         CompletableFuture<Void> abortAttempt = abort.copy();
-        if (nodes.usesProbes()) {
-            checkAfter(isQueued ? dispatcher.hedges.delay() : CHECK_INTERVAL, node, abortAttempt);
+        Exchange exchange =
+                transport.send(
+                        node.address(builder, current.target()),
+                        min(exchangeTimeout.plus(nodeWait), timeLeft()),
+                        connectTimeout(),
+                        plan.modes().contains(Mode.STREAMED),
+                        abortAttempt);
+        HttpResponse<InputStream> response =
+                nodes.usesProbes()
+                        ? exchange.poll(isQueued ? dispatcher.hedges.delay() : CHECK_INTERVAL)
+                        : exchange.await();
+        while (response == null) {
+            Duration interval = isQueued ? CHECK_INTERVAL : Endpoint.PROBE_INTERVAL;
+            check(node, interval, abortAttempt);
+            response = exchange.poll(interval);
         }
-        try {
-            HttpResponse<InputStream> response =
-                    transport.exchange(
-                            node.address(builder, current.target()),
-                            min(exchangeTimeout.plus(nodeWait), timeLeft()),
-                            connectTimeout(),
-                            plan.modes().contains(Mode.STREAMED),
-                            abortAttempt);
-            node.onResponse(response);
-            if (isKeyRead) {
-                dispatcher.hedges.onRead(System.nanoTime() - startNanos);
-            }
-            return response;
-        } finally {
-            stopChecks(node);
+        node.onResponse(response);
+        if (isKeyRead) {
+            dispatcher.hedges.onRead(System.nanoTime() - startNanos);
         }
+        return response;
+    }
+
+    /** The first attempt uses the one with which the constructor has checked the request. */
+    private synchronized HttpRequest.Builder takeTemplate() {
+        HttpRequest.Builder template = unusedTemplate;
+        unusedTemplate = null;
+        return template == null ? HttpClients.template(request) : template;
     }
 
     /** A node that is slow to connect is given up early only while another attempt remains. */
     private synchronized Duration connectTimeout() {
         return hasAttemptsLeft() ? Endpoint.PROBE_TIMEOUT : timeout;
-    }
-
-    private synchronized void checkAfter(
-            Duration delay, Endpoint node, CompletableFuture<Void> abortAttempt) {
-        stopChecks(node);
-        nextChecks.put(node, Threads.schedule(delay, () -> check(node, abortAttempt)));
-    }
-
-    private synchronized void stopChecks(Endpoint node) {
-        Future<?> check = nextChecks.remove(node);
-        if (check != null) {
-            check.cancel(false);
-        }
     }
 
     /**
@@ -371,12 +401,11 @@ final class Call {
      * all connections, so their rescue bypasses the queue. A sick node must not overtake a healthy
      * one, because its response may be stale.
      */
-    private synchronized void check(Endpoint node, CompletableFuture<Void> abortAttempt) {
-        if (!nextChecks.containsKey(node) || transport.isClosed()) {
+    private synchronized void check(
+            Endpoint node, Duration interval, CompletableFuture<Void> abortAttempt) {
+        if (isFinished || transport.isClosed()) {
             return;
         }
-        Duration interval = isQueued ? CHECK_INTERVAL : Endpoint.PROBE_INTERVAL;
-        checkAfter(interval, node, abortAttempt);
         node.probeAtMostEvery(interval);
         boolean isFrozen = node.isFrozen();
         // A long poll could wait in vain on a sick node.
@@ -505,10 +534,10 @@ final class Call {
         finish(() -> result.completeExceptionally(new CompletionException(failure)));
     }
 
-    private void finish(Runnable complete) {
-        finish(
-                complete,
-                plan.modes().contains(Mode.AWAITED) ? Runnable::run : Threads::runCallback);
+    /** A blocked caller has not got the result yet, so no callback depends on it. */
+    private synchronized void finish(Runnable complete) {
+        boolean isCaller = Thread.currentThread().equals(blockedCaller);
+        finish(complete, isCaller ? Runnable::run : Threads::runCallback);
     }
 
     private synchronized void finish(Runnable complete, Executor executor) {

@@ -58,6 +58,7 @@ public final class Coterie implements AutoCloseable {
     private final Resends resends;
     private final boolean failsOnPartial;
     private final OnceRecords onceRecords;
+    private final @Nullable Thread blockedCaller;
 
     private Coterie(
             RequestDispatcher dispatcher,
@@ -65,7 +66,9 @@ public final class Coterie implements AutoCloseable {
             Duration timeout,
             Resends resends,
             boolean failsOnPartial,
-            OnceRecords onceRecords) {
+            OnceRecords onceRecords,
+            @Nullable Thread blockedCaller) {
+        this.blockedCaller = blockedCaller;
         this.onceRecords = onceRecords;
         this.failsOnPartial = failsOnPartial;
         this.resends = resends;
@@ -249,7 +252,8 @@ public final class Coterie implements AutoCloseable {
                     timeout,
                     Resends.DEFAULT,
                     false,
-                    OnceRecords.DEFAULT);
+                    OnceRecords.DEFAULT,
+                    null);
         }
     }
 
@@ -262,7 +266,8 @@ public final class Coterie implements AutoCloseable {
                         timeout,
                         options.allowsResends() ? resends : resends.forbidden(),
                         failsOnPartial || options.failsOnPartial(),
-                        onceRecords);
+                        onceRecords,
+                        blockedCaller);
         for (Map.Entry<String, String> header : options.headers().entrySet()) {
             view = view.with(header.getKey(), header.getValue());
         }
@@ -281,12 +286,34 @@ public final class Coterie implements AutoCloseable {
         updated.put(header, Objects.requireNonNull(value, header + " is null"));
         updated.remove(AttemptTag.HEADER);
         HttpClients.checkHeader(header, value);
-        return new Coterie(dispatcher, updated, timeout, resends, failsOnPartial, onceRecords);
+        return new Coterie(
+                dispatcher, updated, timeout, resends, failsOnPartial, onceRecords, blockedCaller);
+    }
+
+    /**
+     * Returns a view for one blocking call. The steps that begin on this thread also make their
+     * first attempt on it, so their futures are usually done when they are returned.
+     */
+    Coterie onCallingThread() {
+        return new Coterie(
+                dispatcher,
+                headers,
+                timeout,
+                resends,
+                failsOnPartial,
+                onceRecords,
+                Thread.currentThread());
     }
 
     Coterie withoutResends() {
         return new Coterie(
-                dispatcher, headers, timeout, resends.forbidden(), failsOnPartial, onceRecords);
+                dispatcher,
+                headers,
+                timeout,
+                resends.forbidden(),
+                failsOnPartial,
+                onceRecords,
+                blockedCaller);
     }
 
     Coterie reportingResendsTo(Runnable listener) {
@@ -296,13 +323,21 @@ public final class Coterie implements AutoCloseable {
                 timeout,
                 resends.reportedTo(listener),
                 failsOnPartial,
-                onceRecords);
+                onceRecords,
+                blockedCaller);
     }
 
     Coterie withoutHeaders(List<String> names) {
         Map<String, String> remaining = copyOfHeaders();
         names.forEach(remaining::remove);
-        return new Coterie(dispatcher, remaining, timeout, resends, failsOnPartial, onceRecords);
+        return new Coterie(
+                dispatcher,
+                remaining,
+                timeout,
+                resends,
+                failsOnPartial,
+                onceRecords,
+                blockedCaller);
     }
 
     private Map<String, String> copyOfHeaders() {
@@ -339,7 +374,13 @@ public final class Coterie implements AutoCloseable {
      */
     public Coterie withTimeout(Duration time) {
         return new Coterie(
-                dispatcher, headers, requireTimeout(time), resends, failsOnPartial, onceRecords);
+                dispatcher,
+                headers,
+                requireTimeout(time),
+                resends,
+                failsOnPartial,
+                onceRecords,
+                blockedCaller);
     }
 
     private static Duration requireTimeout(Duration time) {
@@ -366,7 +407,8 @@ public final class Coterie implements AutoCloseable {
     }
 
     private Coterie withOnceRecords(OnceRecords records) {
-        return new Coterie(dispatcher, headers, timeout, resends, failsOnPartial, records);
+        return new Coterie(
+                dispatcher, headers, timeout, resends, failsOnPartial, records, blockedCaller);
     }
 
     <T> StrongKey<T> onceRecord(String key, Codec<T> codec) {
@@ -412,7 +454,8 @@ public final class Coterie implements AutoCloseable {
                 timeout,
                 resends,
                 failsOnPartial,
-                onceRecords);
+                onceRecords,
+                blockedCaller);
     }
 
     /**
@@ -614,7 +657,12 @@ public final class Coterie implements AutoCloseable {
     }
 
     CompletableFuture<Response> send(Request request, CallPlan plan) {
-        return dispatcher.send(request.withDefaults(headers), timeout, plan, resends);
+        return dispatcher.send(
+                request.withDefaults(headers),
+                timeout,
+                plan,
+                resends,
+                Thread.currentThread().equals(blockedCaller));
     }
 
     /**

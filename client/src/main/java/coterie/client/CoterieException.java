@@ -38,6 +38,10 @@ public final class CoterieException extends RuntimeException {
         return new CoterieException(0, "closed", "the client is closed", mayHaveApplied, null);
     }
 
+    static CoterieException interrupted(InterruptedException cause) {
+        return new CoterieException(0, "interrupted", "the thread was interrupted", true, cause);
+    }
+
     static CoterieException partial() {
         return new CoterieException(
                 204,

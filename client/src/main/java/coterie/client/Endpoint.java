@@ -24,6 +24,7 @@ final class Endpoint {
     final String url;
     final AtomicInteger inFlight = new AtomicInteger();
 
+    private final String base;
     private final Transport transport;
     private volatile @Nullable String expectedCluster;
     private volatile @Nullable String region;
@@ -38,6 +39,7 @@ final class Endpoint {
 
     Endpoint(String url, Transport transport) {
         this.url = url.replaceFirst("/$", "");
+        this.base = HttpClients.unescapeZone(this.url);
         this.transport = transport;
     }
 
@@ -119,7 +121,7 @@ final class Endpoint {
     }
 
     HttpRequest address(HttpRequest.Builder builder, String target) throws IOException {
-        builder.uri(HttpClients.uri(url, target));
+        builder.uri(HttpClients.uri(base, target));
         String cluster = expectedCluster;
         return (cluster == null ? builder : builder.setHeader("Coterie-Cluster", cluster)).build();
     }
@@ -134,7 +136,7 @@ final class Endpoint {
     synchronized CompletableFuture<Void> probe() {
         if (probe.isDone()) {
             CompletableFuture<Void> started = new CompletableFuture<>();
-            Threads.UNQUEUED.execute(() -> runProbe(started));
+            Threads.REQUESTS.execute(() -> runProbe(started));
             probedAtNanos = System.nanoTime();
             probe = started;
         }
@@ -150,7 +152,11 @@ final class Endpoint {
             HttpRequest request = address(HttpClients.newRequest(), "/health/ready");
             onProbed(transport.probe(request, PROBE_TIMEOUT, new CompletableFuture<>()));
             done.complete(null);
-        } catch (IOException | TimeoutException | RuntimeException | Error e) {
+        } catch (IOException
+                | TimeoutException
+                | InterruptedException
+                | RuntimeException
+                | Error e) {
             onFailure();
             done.completeExceptionally(e);
         }

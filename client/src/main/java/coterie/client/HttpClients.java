@@ -10,9 +10,11 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -27,6 +29,9 @@ final class HttpClients {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(70);
 
     private static final Pattern ESCAPED_ZONE = Pattern.compile("(\\[[^]]*)%25");
+
+    /** The JDK copies an array all at once, and allocates 32 kB or more for a stream. */
+    private static final int MAX_COPIED_BODY_BYTES = 64 * 1024;
 
     private static final int MAX_PORT = 65_535;
 
@@ -47,6 +52,32 @@ final class HttpClients {
         return HttpRequest.newBuilder().header("User-Agent", USER_AGENT);
     }
 
+    /** Whether the next task of this thread begins an exchange. */
+    private static final ThreadLocal<Boolean> IS_SENDING = ThreadLocal.withInitial(() -> false);
+
+    /**
+     * Begins the exchange on this thread, as {@code send} does. That includes the name lookup,
+     * which must not block the few threads that all HTTPS connections share.
+     */
+    static <T> CompletableFuture<HttpResponse<T>> sendAsync(
+            HttpClient client, HttpRequest request, HttpResponse.BodyHandler<T> handler) {
+        IS_SENDING.set(true);
+        try {
+            return client.sendAsync(request, handler);
+        } finally {
+            IS_SENDING.set(false);
+        }
+    }
+
+    private static void runTlsTask(Runnable task) {
+        if (IS_SENDING.get()) {
+            IS_SENDING.set(false);
+            task.run();
+        } else {
+            Threads.HTTP.execute(task);
+        }
+    }
+
     private static @Nullable HttpClient sharedPlaintextClient;
     private static int sharedClientUsers;
 
@@ -61,7 +92,7 @@ final class HttpClients {
                 HttpClient.newBuilder()
                         .connectTimeout(CONNECT_TIMEOUT)
                         .version(HttpClient.Version.HTTP_1_1)
-                        .executor(Threads.HTTP);
+                        .executor(HttpClients::runTlsTask);
         if (urls.stream().anyMatch(url -> url.startsWith("https:"))) {
             try {
                 return (tls == null ? builder : builder.sslContext(tls)).build();
@@ -136,7 +167,7 @@ final class HttpClients {
 
     private static boolean isWellFormed(String url) {
         try {
-            return parse(url, "").toURL().getPort() <= MAX_PORT;
+            return URI.create(unescapeZone(url)).toURL().getPort() <= MAX_PORT;
         } catch (IllegalArgumentException | IOException e) {
             return false;
         }
@@ -144,37 +175,36 @@ final class HttpClients {
 
     /** Converts a request's headers, and checks that HTTP can carry its method and target. */
     static HttpRequest.Builder template(Request request) {
-        if (!request.target().isEmpty() && !request.target().startsWith("/")) {
+        String target = request.target();
+        if (!target.isEmpty() && !target.startsWith("/")) {
             throw new IllegalArgumentException(
-                    "the target is '" + request.target() + "', but must begin with /");
+                    "the target is '" + target + "', but must begin with /");
         }
+        var unused = URI.create("http://node" + target);
         HttpRequest.Builder builder =
-                newRequest()
-                        .uri(URI.create("http://node" + request.target()))
-                        .method(request.method(), BodyPublishers.noBody());
+                newRequest().method(request.method(), BodyPublishers.noBody());
         request.headers().forEach(builder::setHeader);
         return builder;
     }
 
-    /** Returns a copy of the template with the body for one attempt. */
-    static HttpRequest.Builder withBody(HttpRequest.Builder template, Request request) {
+    /** Sets the body for one attempt. */
+    static HttpRequest.Builder withBody(HttpRequest.Builder builder, Request request) {
         byte[] body = request.body();
-        // BodyPublishers.ofByteArray would copy a large body all at once.
         HttpRequest.BodyPublisher publisher =
                 body.length == 0
                         ? BodyPublishers.noBody()
-                        : BodyPublishers.fromPublisher(
-                                BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(body)),
-                                body.length);
-        return template.copy().method(request.method(), new RevocableBody(publisher));
+                        : body.length <= MAX_COPIED_BODY_BYTES
+                                ? BodyPublishers.ofByteArray(body)
+                                : BodyPublishers.fromPublisher(
+                                        BodyPublishers.ofInputStream(
+                                                () -> new ByteArrayInputStream(body)),
+                                        body.length);
+        return builder.method(request.method(), new RevocableBody(publisher));
     }
 
-    /**
-     * Works around two limits of the JDK: it rejects host names with an underscore, which Docker
-     * Compose generates, and IPv6 zone ids in RFC 6874 syntax.
-     */
+    /** The JDK rejects host names with an underscore, which Docker Compose generates. */
     static URI uri(String url, String target) throws IOException {
-        URI uri = parse(url, target);
+        URI uri = URI.create(url + target);
         if (uri.getHost() != null) {
             return uri;
         }
@@ -187,7 +217,8 @@ final class HttpClients {
                                 address.indexOf(':') < 0 ? address : "[" + address + "]"));
     }
 
-    private static URI parse(String url, String target) {
-        return URI.create(ESCAPED_ZONE.matcher(url).replaceFirst("$1%") + target);
+    /** The JDK rejects IPv6 zone ids in RFC 6874 syntax. */
+    static String unescapeZone(String url) {
+        return ESCAPED_ZONE.matcher(url).replaceFirst("$1%");
     }
 }

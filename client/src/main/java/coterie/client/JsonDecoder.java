@@ -127,6 +127,9 @@ record JsonDecoder<T>(
          */
         private static final int DOUBLE_DIGITS = 17;
 
+        /** A double keeps any decimal of this many digits. */
+        private static final int EXACT_DIGITS = 15;
+
         private @Nullable String rounding;
         private boolean hasOtherDigits;
 
@@ -134,10 +137,25 @@ record JsonDecoder<T>(
             super(parser);
         }
 
+        /**
+         * Decides the usual cases without printing the number, which costs more than parsing it.
+         */
+        private boolean isCertainlyExact(Number number) throws IOException {
+            if (number instanceof Double value) {
+                // An exponent could take a short text beyond the range of a double.
+                double size = Math.abs(value);
+                return getTextLength() <= EXACT_DIGITS && size > 1e-15 && size < 1e15;
+            }
+            // The parser rejects an integer that overflows these types.
+            return (number instanceof Integer || number instanceof Long)
+                    && hasToken(JsonToken.VALUE_NUMBER_INT);
+        }
+
         private <N extends Number> N check(N number) throws IOException {
             if (rounding == null
                     && hasCurrentToken()
                     && currentToken().isNumeric()
+                    && !isCertainlyExact(number)
                     && !isSameNumber(getText(), number.toString())) {
                 hasOtherDigits = true;
                 // Other programs read an integer exactly, so all of its digits must stay.

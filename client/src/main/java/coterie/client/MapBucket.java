@@ -55,6 +55,11 @@ public final class MapBucket {
         return new MapBucket(client, bucket.neverExpiring());
     }
 
+    /** See {@link Coterie#onCallingThread}. */
+    MapBucket onCallingThread() {
+        return new MapBucket(client.onCallingThread(), bucket.onCallingThread());
+    }
+
     /** See {@link Bucket#expiresAt}. */
     public CompletableFuture<Optional<Instant>> expiresAt(String key) {
         return bucket.expiresAt(key);

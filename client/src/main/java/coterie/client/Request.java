@@ -35,6 +35,9 @@ public record Request(String method, String target, Map<String, String> headers,
     }
 
     Request withDefaults(Map<String, String> defaults) {
+        if (defaults.isEmpty() && headers.isEmpty()) {
+            return this;
+        }
         Map<String, String> merged = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         merged.putAll(defaults);
         merged.putAll(headers);

@@ -24,8 +24,6 @@ final class RequestDispatcher {
         IDEMPOTENT,
         /** The request serves one that was already accepted, and uses its room in the queue. */
         INTERNAL,
-        /** The result only wakes a blocked caller, so it needs no callback thread. */
-        AWAITED,
         /** The request bypasses the connection limit, because it is a long poll or is urgent. */
         UNQUEUED
     }
@@ -67,7 +65,8 @@ final class RequestDispatcher {
                                         request,
                                         DISCOVERY_TIMEOUT,
                                         CallPlan.of(request, Mode.UNQUEUED),
-                                        Resends.DEFAULT));
+                                        Resends.DEFAULT,
+                                        false));
     }
 
     static void checkUrls(List<String> urls) {
@@ -99,12 +98,13 @@ final class RequestDispatcher {
     }
 
     /**
+     * @param mayBlock whether the first attempt may run on this thread
      * @throws IllegalArgumentException if HTTP cannot carry the request's target or a header
      */
     CompletableFuture<Response> send(
-            Request request, Duration timeout, CallPlan plan, Resends resends) {
+            Request request, Duration timeout, CallPlan plan, Resends resends, boolean mayBlock) {
         CompletableFuture<Response> result =
-                new Call(this, request, timeout, plan, resends).start();
+                new Call(this, request, timeout, plan, resends).start(mayBlock);
         if (nodes.routing().isDirect()) {
             var unused = result.thenAccept(response -> discovery.onResponse(request, response));
         }

@@ -52,6 +52,10 @@ public final class Response {
         if (body != null) {
             return body;
         }
+        if (httpResponse.body() instanceof ByteArrayInputStream complete) {
+            body = complete.readAllBytes();
+            return body;
+        }
         boolean hasBody = !httpResponse.request().method().equals("HEAD");
         long length =
                 hasBody ? httpResponse.headers().firstValueAsLong("Content-Length").orElse(-1) : 0;
@@ -120,7 +124,7 @@ public final class Response {
         closeUnchecked(httpResponse.body());
     }
 
-    private static void closeUnchecked(InputStream in) {
+    static void closeUnchecked(InputStream in) {
         try {
             in.close();
         } catch (IOException e) {

@@ -25,10 +25,6 @@ final class RevocableBody implements BodyPublisher {
         return isRevoked;
     }
 
-    synchronized boolean isRevoked() {
-        return isRevoked;
-    }
-
     @Override
     public synchronized long contentLength() {
         if (isRevoked) {

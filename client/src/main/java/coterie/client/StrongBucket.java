@@ -56,6 +56,11 @@ public final class StrongBucket<T> {
         return new StrongBucket<>(client, name, codec, newExpiry);
     }
 
+    /** See {@link Coterie#onCallingThread}. */
+    StrongBucket<T> onCallingThread() {
+        return new StrongBucket<>(client.onCallingThread(), name, codec, expiry);
+    }
+
     WriteExpiry expiry() {
         return expiry;
     }
@@ -87,8 +92,8 @@ public final class StrongBucket<T> {
     }
 
     /** The request of a blocking get, whose caller decodes the response. */
-    CompletableFuture<Response> sendAwaitedGet(String key) {
-        return client.send(request("GET", key), RequestDispatcher.Mode.AWAITED);
+    CompletableFuture<Response> sendBlockingGet(String key) {
+        return client.onCallingThread().send(request("GET", key));
     }
 
     Versioned<T> decode(String key, Response response) {

@@ -3,7 +3,6 @@ package coterie.client;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -23,11 +22,15 @@ final class Threads {
 
     static final int MAX_CALLBACK_THREADS = 512;
 
-    /**
-     * Runs probes, of which each node has one at a time, and the requests that bypass the queue.
-     */
-    static final Executor UNQUEUED =
-            Executors.newCachedThreadPool(daemonFactory("coterie-request"));
+    /** Runs requests, whose number {@link Transport} limits, and probes. */
+    static final Executor REQUESTS =
+            new ThreadPoolExecutor(
+                    0,
+                    Integer.MAX_VALUE,
+                    IDLE_SECONDS,
+                    TimeUnit.SECONDS,
+                    new SynchronousQueue<>(),
+                    daemonFactory("coterie-request"));
 
     private static final Executor CALLBACKS =
             new ThreadPoolExecutor(
@@ -54,7 +57,7 @@ final class Threads {
 
     private static final ScheduledThreadPoolExecutor TIMER = timer();
 
-    /** At most the shortest delay of a hedge. It affects only CPU time. */
+    /** It affects only CPU time. */
     private static final long EARLIEST_TASK_MILLIS = 50;
 
     private static volatile Future<?> earliestTask = CompletableFuture.completedFuture(null);
@@ -102,7 +105,8 @@ final class Threads {
 
     /** Runs a task after a delay. The task must not block. */
     static Future<?> schedule(Duration delay, Runnable task) {
-        // A task that becomes the earliest wakes the timer's thread, as each request's would. This
+        // A task that becomes the earliest wakes the timer's thread, as a queued request's may.
+        // This
         // empty one is earlier, so the thread wakes once for many requests.
         if (earliestTask.isDone()) {
             earliestTask = TIMER.schedule(() -> {}, EARLIEST_TASK_MILLIS, TimeUnit.MILLISECONDS);

@@ -1,55 +1,55 @@
 package coterie.client;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs HTTP exchanges on a bounded thread pool, which also limits the number of connections.
- * The JDK's {@code sendAsync} limits neither threads nor connections: on two cores, Java 17 starts
- * a thread for each response.
+ * Limits the number of HTTP exchanges, and thereby of connections. Each runs on a thread that waits
+ * for it: that of a blocking caller if a connection is free, and otherwise one of a pool.
  */
 final class Transport {
 
     static final int MAX_QUEUED = 100_000;
 
     private final HttpClient http;
-    private final ThreadPoolExecutor workers;
+    private final int maxConnections;
     private final int maxAccepted;
     private final Semaphore capacity;
     private final AtomicLong servedPosition = new AtomicLong();
-    private final AtomicInteger withdrawals = new AtomicInteger();
     private final Set<CompletableFuture<?>> waits = ConcurrentHashMap.newKeySet();
 
     @SuppressWarnings("ThreadLocalUsage") // each transport has its own queue
     private final ThreadLocal<Long> lastPosition = ThreadLocal.withInitial(() -> 0L);
 
+    private volatile boolean isClosed;
+
+    // The rest is guarded by this.
+    private final Queue<Queued> queue = new PriorityQueue<>();
+    private int usedConnections;
+    private int withdrawals;
+
     /** A task that waits for its thread. */
     final class Queued implements Runnable, Comparable<Queued> {
         private final long position;
         private final AtomicReference<@Nullable Runnable> task;
+
+        private volatile boolean needsConnection;
 
         private Queued(long position, Runnable task) {
             this.position = position;
@@ -64,16 +64,17 @@ final class Transport {
             }
         }
 
+        /** Whether the task has found all connections in use. */
+        boolean waitsForConnection() {
+            return needsConnection;
+        }
+
         /** Returns false if the task has started. Otherwise it never will. */
         boolean withdraw() {
             if (task.getAndSet(null) == null) {
                 return false;
             }
-            // Each removal scans the queue, so many share one scan.
-            if (withdrawals.incrementAndGet() > queueLength() / 2) {
-                withdrawals.set(0);
-                workers.getQueue().removeIf(queued -> ((Queued) queued).task.get() == null);
-            }
+            onWithdrawal();
             return true;
         }
 
@@ -87,28 +88,23 @@ final class Transport {
         this.http = http;
         this.maxAccepted = (int) Math.min(Integer.MAX_VALUE, (long) MAX_QUEUED + maxConnections);
         this.capacity = new Semaphore(maxAccepted);
-        this.workers =
-                new ThreadPoolExecutor(
-                        maxConnections,
-                        maxConnections,
-                        Threads.IDLE_SECONDS,
-                        TimeUnit.SECONDS,
-                        new PriorityBlockingQueue<>(),
-                        Threads.daemonFactory("coterie-request")) {
-                    @Override
-                    protected void terminated() {
-                        HttpClients.release(http);
-                    }
-                };
-        workers.allowCoreThreadTimeOut(true);
+        this.maxConnections = maxConnections;
     }
 
-    int queueLength() {
-        return workers.getQueue().size();
+    /** Each removal scans the queue, so many share one scan. */
+    private synchronized void onWithdrawal() {
+        if (++withdrawals > queue.size() / 2) {
+            withdrawals = 0;
+            queue.removeIf(queued -> queued.task.get() == null);
+        }
+    }
+
+    synchronized int queueLength() {
+        return queue.size();
     }
 
     int maxConnections() {
-        return workers.getMaximumPoolSize();
+        return maxConnections;
     }
 
     /**
@@ -133,7 +129,7 @@ final class Transport {
     }
 
     /**
-     * Runs a task that makes one exchange at a time.
+     * Runs a task that makes one exchange at a time, and throws nothing.
      *
      * @param isQueued false for a request that must neither wait for others nor delay them
      * @throws RejectedExecutionException if the transport is closed
@@ -142,106 +138,105 @@ final class Transport {
         if (isClosed()) {
             throw new RejectedExecutionException();
         }
-        Queued queued =
-                new Queued(
-                        position,
-                        () -> {
-                            if (isQueued) {
-                                servedPosition.accumulateAndGet(position, Math::max);
-                            }
-                            task.run();
-                        });
-        (isQueued ? workers : Threads.UNQUEUED).execute(queued);
+        Queued queued = new Queued(position, task);
+        if (!isQueued) {
+            Threads.REQUESTS.execute(queued);
+        } else if (acquireOrEnqueue(queued)) {
+            startWorker(queued);
+        }
         return queued;
     }
 
-    /**
-     * Blocks until the response is complete or, if it is streamed, until its headers arrive. The
-     * JDK's own timeout would not cover the body.
-     *
-     * @param connectTimeout ends the exchange earlier if its {@link RevocableBody} is still unsent
-     * @param abort ends the exchange like a timeout when it completes
-     */
-    HttpResponse<InputStream> exchange(
+    /** Runs such a task on this thread, or returns false if no connection is free. */
+    boolean tryRun(Runnable task, long position) {
+        if (!tryAcquire(position)) {
+            return false;
+        }
+        try {
+            task.run();
+        } finally {
+            Queued next = takeOrRelease();
+            if (next != null) {
+                startWorker(next);
+            }
+        }
+        return true;
+    }
+
+    private synchronized boolean tryAcquire(long position) {
+        if (isClosed || usedConnections == maxConnections) {
+            return false;
+        }
+        usedConnections++;
+        servedPosition.accumulateAndGet(position, Math::max);
+        return true;
+    }
+
+    private synchronized boolean acquireOrEnqueue(Queued queued) {
+        if (isClosed) {
+            throw new RejectedExecutionException();
+        }
+        if (tryAcquire(queued.position)) {
+            return true;
+        }
+        queued.needsConnection = true;
+        queue.add(queued);
+        return false;
+    }
+
+    /** Returns the task that takes over a connection, or frees the connection. */
+    private synchronized @Nullable Queued takeOrRelease() {
+        Queued next = queue.poll();
+        if (next != null) {
+            servedPosition.accumulateAndGet(next.position, Math::max);
+        } else if (--usedConnections == 0 && isClosed) {
+            HttpClients.release(http);
+        }
+        return next;
+    }
+
+    private void startWorker(Queued first) {
+        try {
+            Threads.REQUESTS.execute(() -> {
+                for (Queued next = first; next != null; next = takeOrRelease()) {
+                    next.run();
+                }
+            });
+        } catch (OutOfMemoryError noThread) {
+            requeue(first);
+            if (!first.needsConnection) {
+                throw noThread;
+            }
+        }
+    }
+
+    /** A task that got no thread waits for the next exchange to end, or for its call's deadline. */
+    private synchronized void requeue(Queued queued) {
+        usedConnections--;
+        if (queued.needsConnection) {
+            queue.add(queued);
+        }
+    }
+
+    /** See {@link Exchange#Exchange}. */
+    Exchange send(
             HttpRequest request,
             Duration timeout,
             Duration connectTimeout,
             boolean isStreamed,
-            CompletableFuture<Void> abort)
-            throws IOException, TimeoutException {
-        Interrupter interrupter = new Interrupter();
-        Future<?> connectTimer =
-                Threads.schedule(
-                        connectTimeout,
-                        () -> {
-                            if (tryRevoke(request)) {
-                                interrupter.interrupt();
-                            }
-                        });
-        Future<?> timer = Threads.schedule(timeout, interrupter::interrupt);
-        var unused = abort.thenRun(interrupter::interrupt);
-        try {
-            return http.send(
-                    request,
-                    responseInfo ->
-                            isStreamed && responseInfo.statusCode() < 400
-                                    ? BodySubscribers.ofInputStream()
-                                    : BodySubscribers.mapping(
-                                            BodySubscribers.ofByteArray(),
-                                            ByteArrayInputStream::new));
-        } catch (InterruptedException e) {
-            if (tryRevoke(request)) {
-                throw new HttpConnectTimeoutException("the request was not sent in time");
-            }
-            TimeoutException timeoutFailure = new TimeoutException();
-            timeoutFailure.initCause(e);
-            throw timeoutFailure;
-        } catch (IOException | CancellationException e) {
-            // The connection may open between the revocation and the interrupt.
-            if (request.bodyPublisher().orElse(null) instanceof RevocableBody body
-                    && body.isRevoked()) {
-                throw new HttpConnectTimeoutException("the request was not sent in time");
-            }
-            throw e;
-        } finally {
-            timer.cancel(false);
-            connectTimer.cancel(false);
-            interrupter.disarm();
-        }
-    }
-
-    private static boolean tryRevoke(HttpRequest request) {
-        return request.bodyPublisher().orElse(null) instanceof RevocableBody body
-                && body.tryRevoke();
+            CompletableFuture<Void> abort) {
+        return new Exchange(http, request, timeout, connectTimeout, isStreamed, abort);
     }
 
     /** Exchanges a health check. */
     HttpResponse<InputStream> probe(
             HttpRequest request, Duration timeout, CompletableFuture<Void> abort)
-            throws IOException, TimeoutException {
-        return exchange(request, timeout, timeout, false, abort);
-    }
-
-    /** Interrupts the thread that created it, which aborts that thread's exchange. */
-    private static final class Interrupter {
-        private final Thread thread = Thread.currentThread();
-        private boolean isArmed = true;
-
-        @SuppressWarnings("Interruption") // only this transport's worker threads are interrupted
-        synchronized void interrupt() {
-            if (isArmed) {
-                thread.interrupt();
-            }
-        }
-
-        synchronized void disarm() {
-            isArmed = false;
-            var unused = Thread.interrupted();
-        }
+            throws IOException, TimeoutException, InterruptedException {
+        return send(request, timeout, timeout, false, abort).await();
     }
 
     boolean isClosed() {
-        return workers.isShutdown();
+        return isClosed;
     }
 
     /** Makes {@link #close} fail a call that could otherwise wait for a long time. */
@@ -262,14 +257,20 @@ final class Transport {
 
     /** Accepts no more tasks. Those that were accepted still run. */
     synchronized void close() {
-        if (!isClosed() && capacity.availablePermits() < maxAccepted) {
+        if (isClosed) {
+            return;
+        }
+        isClosed = true;
+        if (capacity.availablePermits() < maxAccepted) {
             // All other threads are daemons, so the end of main() would drop the accepted requests.
             Thread drain =
                     new Thread(() -> capacity.acquireUninterruptibly(maxAccepted), "coterie-close");
             drain.setDaemon(false);
             drain.start();
         }
-        workers.shutdown();
+        if (usedConnections == 0) {
+            HttpClients.release(http);
+        }
         waits.forEach(Transport::fail);
     }
 }

@@ -8,7 +8,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -77,6 +80,84 @@ class CallerIsolationTest {
                 .update("k", old -> "" + threads.add(Thread.currentThread()));
         client.blocking().transact(List.of(), tx -> threads.add(Thread.currentThread()));
         assertThat(threads).hasSize(3).containsOnly(Thread.currentThread());
+    }
+
+    @Test
+    void aBlockingCallMakesItsExchangesOnTheCallingThread() {
+        var strong = client.blocking().strongBucket("b", Codec.TEXT);
+        List<Runnable> calls =
+                List.of(
+                        () -> bucket.blocking().get("k"),
+                        () -> bucket.blocking().overwrite("k", "v"),
+                        () -> bucket.blocking().update("k", old -> "v"),
+                        () -> strong.put("k", "v"),
+                        () -> client.blocking().maps("b").update("k", map -> map.enable("a")));
+        Thread caller = Thread.currentThread();
+        List<Boolean> isInExchange = new CopyOnWriteArrayList<>();
+        node.holds =
+                line -> {
+                    if (line.contains("/b/k")) {
+                        isInExchange.add(
+                                Stream.of(caller.getStackTrace())
+                                        .anyMatch(frame -> frame.getMethodName().equals("sendTo")));
+                    }
+                    return false;
+                };
+        calls.forEach(Runnable::run);
+        assertThat(isInExchange).hasSize(7).containsOnly(true);
+    }
+
+    @Test
+    void aBlockingCallCountsAsAConnectionAndEndsAtAnInterrupt() throws Exception {
+        node.holds = line -> line.endsWith("/held");
+        FutureTask<Boolean> call =
+                new FutureTask<>(() -> {
+                    assertThatThrownBy(() -> bucket.blocking().add("held", "v"))
+                            .hasMessageStartingWith("interrupted:");
+                    return Thread.currentThread().isInterrupted();
+                });
+        Thread caller = new Thread(call);
+        caller.start();
+        node.awaitCount("/held", 1);
+        var queued = bucket.get("k");
+        var impatient =
+                client.withTimeout(Duration.ofMillis(10)).blocking().bucket("b", Codec.TEXT);
+        assertThatThrownBy(() -> impatient.get("k")).hasMessageContaining("maxConnections is 1");
+
+        caller.interrupt();
+        assertThat(call.get()).as("the interrupt is kept").isTrue();
+        queued.join();
+        assertThat(node.count("PUT")).isEqualTo(1);
+    }
+
+    @Test
+    void aTimeoutDoesNotInterruptTheCallingThread() {
+        node.holds = line -> true;
+        var impatient =
+                client.withTimeout(Duration.ofMillis(10)).blocking().bucket("b", Codec.TEXT);
+        assertThatThrownBy(() -> impatient.get("k")).hasMessageStartingWith("unreachable:");
+        assertThat(Thread.currentThread().isInterrupted()).isFalse();
+    }
+
+    @Test
+    void aResponseNeedsNoThreadOfTheCommonPool() throws InterruptedException {
+        int threads = ForkJoinPool.getCommonPoolParallelism();
+        CountDownLatch entered = new CountDownLatch(threads);
+        Semaphore database = new Semaphore(0);
+        for (int i = 0; i < threads; i++) {
+            ForkJoinPool.commonPool()
+                    .execute(() -> {
+                        entered.countDown();
+                        database.acquireUninterruptibly();
+                    });
+        }
+        try {
+            entered.await();
+            bucket.blocking().get("k");
+            bucket.add("k", "v").join();
+        } finally {
+            database.release(threads);
+        }
     }
 
     @Test
