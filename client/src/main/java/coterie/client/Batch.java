@@ -461,7 +461,7 @@ public final class Batch {
     public static final class Result {
 
         private final Item item;
-        private final List<byte[]> values;
+        private final List<DocumentCodec.Value> values;
         private final @Nullable String context;
         private final @Nullable CoterieException failure;
         private final boolean resent;
@@ -470,7 +470,7 @@ public final class Batch {
 
         Result(
                 Item item,
-                List<byte[]> values,
+                List<DocumentCodec.Value> values,
                 @Nullable String context,
                 @Nullable CoterieException failure) {
             this(item, values, context, failure, false, false, false);
@@ -478,7 +478,7 @@ public final class Batch {
 
         private Result(
                 Item item,
-                List<byte[]> values,
+                List<DocumentCodec.Value> values,
                 @Nullable String context,
                 @Nullable CoterieException failure,
                 boolean resent,
@@ -550,7 +550,8 @@ public final class Batch {
             if (failure != null) {
                 throw failure;
             }
-            return bucket.mergeSiblings(item.key(), values, context).markPartialIf(isPartial);
+            return bucket.mergeSiblings(item.key(), bucket.codec().bytesOf(values), context)
+                    .markPartialIf(isPartial);
         }
 
         /** Like {@link #get(Bucket)}, for the read of a map. */

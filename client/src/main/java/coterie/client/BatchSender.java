@@ -5,15 +5,14 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Batch.Item;
 import coterie.client.Batch.Result;
+import coterie.client.DocumentCodec.Value;
 import coterie.client.RequestDispatcher.Mode;
 import coterie.client.internal.AttemptTag;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -270,24 +269,19 @@ final class BatchSender {
             return recordFailure(part, response.problem());
         }
         byte[] body = response.body();
-        int from = 0;
         boolean hasUnknownOutcome = false;
-        for (int position = 0; position < part.size(); position++) {
-            int to = from;
-            while (to < body.length && body[to] != '\n') {
-                to++;
-            }
-            try {
+        int position = 0;
+        try (JsonParser parser = DocumentCodec.JSON.createParser(body)) {
+            for (; position < part.size(); position++) {
                 int i = part.get(position);
-                Result result = parseResult(items.get(i), Arrays.copyOfRange(body, from, to));
+                Result result = readResult(items.get(i), parser, body);
                 hasUnknownOutcome |= result.isUnknown();
                 store(i, result, response.earlierAttemptMayHaveApplied());
-            } catch (IOException | UncheckedIOException e) {
-                return recordFailure(
-                        part.subList(position, part.size()),
-                        CoterieException.unreachable("the response is incomplete", e, true));
             }
-            from = Math.min(to + 1, body.length);
+        } catch (IOException e) {
+            return recordFailure(
+                    part.subList(position, part.size()),
+                    CoterieException.unreachable("the response is incomplete", e, true));
         }
         if (hasUnknownOutcome && tag != null) {
             tag.onUnknownOutcome();
@@ -303,25 +297,27 @@ final class BatchSender {
                 .thenApply(mayResend -> part.stream().filter(i -> canRetry(i, mayResend)).toList());
     }
 
-    private Result parseResult(Item item, byte[] line) throws IOException {
+    private Result readResult(Item item, JsonParser parser, byte[] body) throws IOException {
         int status = 0;
         String context = null;
         JsonNode problem = null;
         boolean isPartial = false;
         String partialRead = null;
-        try (JsonParser parser = DocumentCodec.JSON.createParser(line)) {
+        // The value of a put carries its own content type, if that is not the codec's.
+        List<Value> values =
+                item.value() == null ? List.of() : List.of(new Value(item.value(), ""));
+        parser.nextToken();
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            String name = parser.currentName();
             parser.nextToken();
-            while (parser.nextToken() == JsonToken.FIELD_NAME) {
-                String name = parser.currentName();
-                parser.nextToken();
-                switch (name) {
-                    case "status" -> status = parser.getIntValue();
-                    case "partial" -> isPartial = parser.getValueAsBoolean();
-                    case "partialRead" -> partialRead = parser.getText();
-                    case "context" -> context = parser.getText();
-                    case "problem" -> problem = parser.readValueAsTree();
-                    default -> parser.skipChildren();
-                }
+            switch (name) {
+                case "status" -> status = parser.getIntValue();
+                case "partial" -> isPartial = parser.getValueAsBoolean();
+                case "partialRead" -> partialRead = parser.getText();
+                case "context" -> context = parser.getText();
+                case "problem" -> problem = parser.readValueAsTree();
+                case "siblings" -> values = DocumentCodec.readSiblings(parser, body);
+                default -> parser.skipChildren();
             }
         }
         if (status == 0) {
@@ -343,16 +339,8 @@ final class BatchSender {
         if (isRejected) {
             return new Result(item, List.of(), null, CoterieException.partial());
         }
-        Result result = new Result(item, values(item.value(), line), context, null);
+        Result result = new Result(item, values, context, null);
         return isPartial || partialRead != null ? result.asPartial() : result;
-    }
-
-    private static List<byte[]> values(byte @Nullable [] writtenValue, byte[] line) {
-        return writtenValue != null
-                ? List.of(writtenValue)
-                : DocumentCodec.readEntries(line).stream()
-                        .flatMap(sibling -> sibling.value().stream())
-                        .toList();
     }
 
     private boolean canRetry(int i, boolean mayResend) {

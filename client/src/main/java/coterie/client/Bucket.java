@@ -381,7 +381,7 @@ public final class Bucket<T> {
     }
 
     private Versioned<T> decodeEntry(DocumentCodec.Entry entry) {
-        return mergeSiblings(entry.key(), entry.values(), entry.version());
+        return mergeSiblings(entry.key(), codec.bytesOf(entry.values()), entry.version());
     }
 
     /**

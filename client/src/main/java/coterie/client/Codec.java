@@ -105,6 +105,13 @@ public record Codec<T>(
         return contentType.equals(type) ? holder : StoredTypes.mark(holder, type);
     }
 
+    /** The bytes of these values, with their content types {@linkplain #withStoredType noted}. */
+    List<byte[]> bytesOf(List<DocumentCodec.Value> values) {
+        return values.stream()
+                .map(value -> withStoredType(value.bytes(), value.contentType()))
+                .toList();
+    }
+
     byte[] encode(T value) {
         try {
             return encoder.apply(Objects.requireNonNull(value, "the value is null"));

@@ -39,7 +39,11 @@ final class DocumentCodec {
     private DocumentCodec() {}
 
     /** A key with its values. The list is empty if the key is absent. */
-    record Entry(String key, List<byte[]> values, @Nullable String version) {}
+    record Entry(String key, List<Value> values, @Nullable String version) {}
+
+    /** A stored value, whose content type is empty if the document names none. */
+    @SuppressWarnings("ArrayRecordComponent") // records of this type are never compared
+    record Value(byte[] bytes, String contentType) {}
 
     /**
      * Reads the entries of the document's only array, such as its siblings. Their keys are left
@@ -56,10 +60,6 @@ final class DocumentCodec {
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        } catch (IllegalArgumentException | UnsupportedOperationException e) {
-            throw new UncheckedIOException(
-                    new IOException(
-                            "the charset of a value is not supported: " + e.getMessage(), e));
         }
         return entries;
     }
@@ -67,7 +67,12 @@ final class DocumentCodec {
     private static Versioned<byte[]> readVersioned(JsonParser parser, byte[] document)
             throws IOException {
         Entry entry = readEntry(parser, document);
-        return new Versioned<>("", entry.values().stream().findFirst(), entry.version());
+        return new Versioned<>(
+                "",
+                entry.values().stream()
+                        .findFirst()
+                        .map(value -> StoredTypes.mark(value.bytes(), value.contentType())),
+                entry.version());
     }
 
     /** Reads an object that has a value, siblings or neither. */
@@ -76,7 +81,7 @@ final class DocumentCodec {
             throw new IOException(
                     "siblings are nested more than " + MAX_SIBLING_DEPTH + " levels deep");
         }
-        List<byte[]> values = new ArrayList<>();
+        List<Value> values = List.of();
         String key = "";
         byte[] value = null;
         String version = null;
@@ -87,28 +92,33 @@ final class DocumentCodec {
             switch (name) {
                 case "version", "context" -> version = parser.getText();
                 case "key" -> key = KeyText.unescape(parser.getText());
-                case "siblings" -> {
-                    while (parser.nextToken() == JsonToken.START_OBJECT) {
-                        values.addAll(readEntry(parser, document).values());
-                    }
-                }
+                case "siblings" -> values = readSiblings(parser, document);
                 case "contentType" -> type = parser.getText();
                 case "base64" -> value = parser.getBinaryValue();
-                case "text" -> {
-                    Matcher charset = StoredTypes.CHARSET.matcher(type);
-                    value =
-                            parser.getText()
-                                    .getBytes(
-                                            charset.find()
-                                                    ? Charset.forName(charset.group(1))
-                                                    : UTF_8);
-                }
+                case "text" -> value = encode(parser.getText(), type);
                 case "json" -> value = readEmbeddedJson(parser, document);
                 default -> parser.skipChildren();
             }
         }
-        return new Entry(
-                key, value == null ? values : List.of(StoredTypes.mark(value, type)), version);
+        return new Entry(key, value == null ? values : List.of(new Value(value, type)), version);
+    }
+
+    /** Reads the values in an array of siblings, which omits the deleted ones. */
+    static List<Value> readSiblings(JsonParser parser, byte[] document) throws IOException {
+        List<Value> values = new ArrayList<>(1);
+        while (parser.nextToken() == JsonToken.START_OBJECT) {
+            values.addAll(readEntry(parser, document).values());
+        }
+        return values;
+    }
+
+    private static byte[] encode(String text, String type) throws IOException {
+        Matcher charset = StoredTypes.CHARSET.matcher(type);
+        try {
+            return text.getBytes(charset.find() ? Charset.forName(charset.group(1)) : UTF_8);
+        } catch (IllegalArgumentException | UnsupportedOperationException e) {
+            throw new IOException("the charset of a value is not supported: " + e.getMessage(), e);
+        }
     }
 
     /** Includes the surrounding whitespace, which is part of the stored value. */

@@ -44,6 +44,9 @@ final class KeyText {
 
     /** Reverses {@link #escape}. */
     static String unescape(String escaped) {
+        if (escaped.indexOf('%') < 0 && Utf8.indexOfUnpairedSurrogate(escaped) < 0) {
+            return escaped;
+        }
         String octets = new String(escaped.replace("+", "%2B").getBytes(UTF_8), ISO_8859_1);
         ByteBuffer in = ByteBuffer.wrap(URLDecoder.decode(octets, ISO_8859_1).getBytes(ISO_8859_1));
         CharBuffer out = CharBuffer.allocate(in.remaining());

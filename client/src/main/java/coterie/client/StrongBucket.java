@@ -284,7 +284,7 @@ public final class StrongBucket<T> {
     }
 
     private Versioned<T> decodeEntry(DocumentCodec.Entry entry) {
-        byte[] bytes = entry.values().isEmpty() ? null : entry.values().get(0);
+        byte[] bytes = entry.values().isEmpty() ? null : codec.bytesOf(entry.values()).get(0);
         return codec.read(entry.key(), bytes, entry.version());
     }
 
