@@ -299,6 +299,7 @@ public final class Bucket<T> {
      * Reads the context first, so that the write can be resent. If the node did that read, an
      * attempt that it ran late would replace newer values. The node still does it if this read
      * lacks R primaries, because a write needs only W, and reports whether the result is partial.
+     * It also does it for a write that is never resent, which saves a round trip.
      */
     private CompletableFuture<Versioned<T>> replaceAll(
             Request write, Function<Response, Versioned<T>> toResult) {

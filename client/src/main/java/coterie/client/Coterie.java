@@ -692,12 +692,12 @@ public final class Coterie implements AutoCloseable {
     }
 
     boolean resendsWrites() {
-        return attempts() > 1 && !dispatcher.nodes.routing().isPlain();
+        return attempts() > 1 && resends.areAllowed() && !dispatcher.nodes.routing().isPlain();
     }
 
     /** Returns null if this view resends no puts. */
     @Nullable AttemptTag newAttemptTag() {
-        return resendsWrites() && resends.areAllowed() ? new AttemptTag() : null;
+        return resendsWrites() ? new AttemptTag() : null;
     }
 
     /**
@@ -706,7 +706,7 @@ public final class Coterie implements AutoCloseable {
      */
     CompletableFuture<Boolean> mayResendTo(String bucket, RequestDispatcher.Mode mode) {
         Request read = Request.of("GET", "/v1/buckets/" + Request.escape(bucket));
-        return resendsWrites() && resends.areAllowed()
+        return resendsWrites()
                 ? Cancellation.map(
                         send(read, mode),
                         response ->

@@ -68,6 +68,34 @@ class ResendTest {
                         request -> "true".equals(request.headers().getFirst("Coterie-Overwrite")));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "default, HEAD PUT HEAD DELETE",
+        "one attempt, PUT DELETE",
+        "without resends, PUT DELETE",
+        "plain rotation, PUT DELETE"
+    })
+    void anOverwriteOrDeleteReadsFirstOnlyIfItMayBeResent(String kind, String methods) {
+        Coterie.Builder builder = Coterie.builder(node.url());
+        try (Coterie view =
+                switch (kind) {
+                    case "one attempt" -> builder.attempts(1).build();
+                    case "without resends" ->
+                            builder.build().with(Options.DEFAULT.withoutResends());
+                    case "plain rotation" -> builder.plainRotation().build();
+                    default -> builder.build();
+                }) {
+            bucket.withClient(view).overwrite("k", "v").join();
+            bucket.withClient(view).delete("k").join();
+        }
+        assertThat(node.received)
+                .map(MockNode.Received::line)
+                .filteredOn(line -> line.contains("/kv/"))
+                .map(line -> line.substring(0, line.indexOf(' ')))
+                .containsExactly(methods.split(" "));
+        assertThat(node.valuesOf("Coterie-Overwrite")).hasSize(kind.equals("default") ? 0 : 2);
+    }
+
     @Test
     void resultsSayWhetherAWriteWasResent() {
         node.documents.put("/v1/batch", "{'status':204}");
