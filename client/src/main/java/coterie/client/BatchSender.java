@@ -48,6 +48,10 @@ final class BatchSender {
     private final InstantSource clock;
     private final List<Item> items;
     private final Result[] results;
+
+    /** For each item, a target whose first replica gets it. */
+    private final String[] routes;
+
     private final BiConsumer<Integer, @Nullable CoterieException> listener;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
@@ -65,14 +69,18 @@ final class BatchSender {
         this.clock = clock;
         this.items = items;
         this.results = new Result[items.size()];
+        this.routes = new String[items.size()];
     }
 
-    /** With direct routing, each replica gets its own keys, and the replicas work in parallel. */
+    /** With direct routing, each key goes to one of its replicas, and those work in parallel. */
     CompletableFuture<List<Result>> send() {
-        Map<String, List<Integer>> groups = new HashMap<>();
+        Map<@Nullable Endpoint, List<Integer>> groups = new HashMap<>();
         for (int i = 0; i < items.size(); i++) {
-            String replica = client.firstReplicaOf(items.get(i).target());
-            groups.computeIfAbsent(replica, url -> new ArrayList<>()).add(i);
+            routes[i] = items.get(i).target();
+            Endpoint replica = chooseReplica(client.replicasOf(routes[i]), groups.keySet());
+            List<Integer> group = groups.computeIfAbsent(replica, node -> new ArrayList<>());
+            group.add(i);
+            routes[i] = routes[group.get(0)];
         }
         CompletableFuture<Void> all =
                 CompletableFuture.allOf(
@@ -81,6 +89,21 @@ final class BatchSender {
                                 .toArray(CompletableFuture<?>[]::new));
         Cancellation.propagate(all, ended);
         return Cancellation.map(all, ignored -> List.of(results));
+    }
+
+    /**
+     * Each HTTP request has a cost, so a batch that fits into one prefers replicas that it uses.
+     */
+    private @Nullable Endpoint chooseReplica(
+            List<Endpoint> replicas, Set<@Nullable Endpoint> used) {
+        if (items.size() <= MAX_PART_REQUESTS) {
+            for (Endpoint replica : replicas) {
+                if (used.contains(replica)) {
+                    return replica;
+                }
+            }
+        }
+        return replicas.isEmpty() ? null : replicas.get(0);
     }
 
     /** Chains plain stages, which complete without recursion however many parts there are. */
@@ -148,7 +171,7 @@ final class BatchSender {
                 new CallPlan(
                         isRead ? Set.of(Mode.READ_ONLY) : Set.of(),
                         // A retry does not insist on the replica that has failed.
-                        attempt == 1 ? items.get(part.get(0)).target() : request.target(),
+                        attempt == 1 ? routes[part.get(0)] : request.target(),
                         mode -> mayResend(mode, part),
                         tag);
         CoterieException cancelled =

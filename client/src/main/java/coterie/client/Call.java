@@ -76,10 +76,14 @@ final class Call {
     private final Map<String, String> failures = new LinkedHashMap<>();
     private final Map<Endpoint, Long> retryAfterNanos = new HashMap<>();
     private final List<Endpoint> tried = new ArrayList<>();
-    private HttpRequest.@Nullable Builder unusedTemplate;
+    private HttpRequest.@Nullable Builder firstTemplate;
     private @Nullable Thread blockedCaller;
     private @Nullable CompletableFuture<Boolean> mayResend;
     private long deadlineNanos;
+
+    /** A discovered member that has changed nothing does not use up an attempt at a given URL. */
+    private boolean hasSpareAttempt;
+
     private boolean isHedged;
     private boolean mayHaveApplied;
     private boolean isFinished;
@@ -94,7 +98,7 @@ final class Call {
         this.transport = dispatcher.transport;
         this.nodes = dispatcher.nodes;
         this.request = request;
-        this.unusedTemplate = HttpClients.template(request);
+        this.firstTemplate = HttpClients.template(request);
         this.timeout = timeout;
         this.plan = plan;
         this.isRead = request.isRead() || plan.modes().contains(Mode.READ_ONLY);
@@ -263,7 +267,8 @@ final class Call {
     }
 
     private synchronized @Nullable Endpoint choose() {
-        return nodes.choose(plan.routeBy(), turn, tried);
+        boolean isRepeatable = isRead || (isAlwaysResent() && dispatcher.attempts() > 1);
+        return nodes.choose(plan.routeBy(), turn, tried, isRepeatable);
     }
 
     private synchronized void failForRegion() {
@@ -304,6 +309,7 @@ final class Call {
 
     private void countAttempt(Endpoint node) {
         tried.add(node);
+        hasSpareAttempt |= isRead && node.isDiscovered();
         if (mayHaveApplied || isHedged) {
             resends.listener().run();
         }
@@ -364,7 +370,7 @@ final class Call {
                 transport.send(
                         node.address(builder, current.target()),
                         min(exchangeTimeout.plus(nodeWait), timeLeft()),
-                        connectTimeout(),
+                        connectTimeout(node),
                         plan.modes().contains(Mode.STREAMED),
                         abortAttempt);
         HttpResponse<InputStream> response =
@@ -385,14 +391,14 @@ final class Call {
 
     /** The first attempt uses the one with which the constructor has checked the request. */
     private synchronized HttpRequest.Builder takeTemplate() {
-        HttpRequest.Builder template = unusedTemplate;
-        unusedTemplate = null;
+        HttpRequest.Builder template = firstTemplate;
+        firstTemplate = null;
         return template == null ? HttpClients.template(request) : template;
     }
 
     /** A node that is slow to connect is given up early only while another attempt remains. */
-    private synchronized Duration connectTimeout() {
-        return hasAttemptsLeft() ? Endpoint.PROBE_TIMEOUT : timeout;
+    private synchronized Duration connectTimeout(Endpoint node) {
+        return hasAttemptsLeft() || node.isDiscovered() ? Endpoint.PROBE_TIMEOUT : timeout;
     }
 
     /**
@@ -475,7 +481,11 @@ final class Call {
                         System.nanoTime()
                                 + wait.plus(RetryPauses.afterFailure(tried.size())).toNanos());
             }
-            retryOr(response.hasUnknownOutcome(), () -> finish(deliver));
+            retryOr(node, response.hasUnknownOutcome(), () -> finish(deliver));
+        } else if (response.status() == 401 && node.isDiscovered()) {
+            // A proxy at the given URLs may add the access token.
+            node.distrust();
+            retryOr(node, false, () -> finish(deliver));
         } else {
             finish(deliver);
         }
@@ -495,10 +505,11 @@ final class Call {
         CoterieException unreachable =
                 CoterieException.unreachable(
                         String.join("; ", failures.values()), cause, mayHaveApplied || isUnknown);
-        retryOr(isUnknown, () -> fail(unreachable));
+        retryOr(node, isUnknown, () -> fail(unreachable));
     }
 
-    private void retryOr(boolean isOutcomeUnknown, Runnable giveUp) {
+    private void retryOr(Endpoint node, boolean isOutcomeUnknown, Runnable giveUp) {
+        hasSpareAttempt |= node.isDiscovered() && !isOutcomeUnknown;
         mayHaveApplied |= isOutcomeUnknown;
         if (isOutcomeUnknown && tag != null) {
             tag.onUnknownOutcome();
@@ -519,7 +530,7 @@ final class Call {
     }
 
     private boolean hasAttemptsLeft() {
-        return tried.size() < dispatcher.attempts()
+        return tried.size() - (hasSpareAttempt ? 1 : 0) < Math.max(1, dispatcher.attempts())
                 && !isOverdue()
                 && retryDeadlineNanos - System.nanoTime() > 0;
     }

@@ -14,6 +14,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -85,7 +86,7 @@ public final class Coterie implements AutoCloseable {
         return builder(urls).build();
     }
 
-    /** Begins to configure a client of these nodes, which it uses in rotation. */
+    /** Begins to configure a client of these nodes. */
     public static Builder builder(String... urls) {
         return new Builder(List.of(urls));
     }
@@ -102,7 +103,7 @@ public final class Coterie implements AutoCloseable {
         private int attempts = 5;
         private boolean probesBeforeWrites;
         private boolean isPlain;
-        private boolean isDirect;
+        private boolean isDirect = true;
         private @Nullable String region;
         private OtherRegions otherRegions = OtherRegions.NEVER;
 
@@ -192,12 +193,18 @@ public final class Coterie implements AutoCloseable {
             return this;
         }
 
-        /**
-         * Discovers the members, and sends each request for a key straight to a replica. The given
-         * URLs serve the keys of members that the client cannot reach.
-         */
+        /** The same as {@code directRouting(true)}. */
         public Builder directRouting() {
-            isDirect = true;
+            return directRouting(true);
+        }
+
+        /**
+         * Sets whether the client discovers the members, and sends each request for a key straight
+         * to a replica, as it does by default. The given URLs serve the keys of members that it
+         * cannot reach. With false, it connects only to those URLs.
+         */
+        public Builder directRouting(boolean isEnabled) {
+            isDirect = isEnabled;
             return this;
         }
 
@@ -225,8 +232,8 @@ public final class Coterie implements AutoCloseable {
 
         /**
          * Uses all URLs in rotation, whatever their regions, and skips a failed one for 5 s. There
-         * are no background probes, hedged reads or resent ordinary writes. This suits tools that
-         * should expose faults.
+         * is no direct routing, and there are no background probes, hedged reads or resent ordinary
+         * writes. This suits tools that should expose faults.
          */
         public Builder plainRotation() {
             isPlain = true;
@@ -240,11 +247,11 @@ public final class Coterie implements AutoCloseable {
             if (emptyCaFile != null && urls.stream().allMatch(url -> url.startsWith("https:"))) {
                 throw new IllegalArgumentException("trust: " + emptyCaFile + " has no certificate");
             }
-            if (isPlain && (isDirect || region != null)) {
+            if (isPlain && region != null) {
                 throw new IllegalArgumentException(
-                        "plainRotation() cannot be combined with directRouting() or region()");
+                        "plainRotation() cannot be combined with region()");
             }
-            Routing routing = new Routing(isPlain, isDirect, region, otherRegions);
+            Routing routing = new Routing(isPlain, isDirect && !isPlain, region, otherRegions);
             Transport transport = new Transport(HttpClients.acquire(tls, urls), maxConnections);
             return new Coterie(
                     new RequestDispatcher(urls, transport, routing, attempts, probesBeforeWrites),
@@ -718,10 +725,11 @@ public final class Coterie implements AutoCloseable {
                 : CompletableFuture.completedFuture(false);
     }
 
-    /** The URL of a key's first replica, or an empty string without direct routing. */
-    String firstReplicaOf(String target) {
-        List<Endpoint> replicas = dispatcher.nodes.replicasOf(target);
-        return replicas.isEmpty() ? "" : replicas.get(0).url;
+    /** The replicas of a key that the client can reach, or none without direct routing. */
+    List<Endpoint> replicasOf(String target) {
+        List<Endpoint> replicas = new ArrayList<>(dispatcher.nodes.replicasOf(target));
+        replicas.removeIf(replica -> !replica.isTrusted());
+        return replicas;
     }
 
     /**

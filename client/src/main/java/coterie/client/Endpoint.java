@@ -28,13 +28,14 @@ final class Endpoint {
     private final Transport transport;
     private volatile @Nullable String expectedCluster;
     private volatile @Nullable String region;
+    private final AtomicInteger probes = new AtomicInteger();
     private volatile boolean isIdentified;
     private volatile boolean isSick;
     private volatile boolean isReady = true;
     private volatile @Nullable Long failedAtNanos;
     private volatile @Nullable Long respondedAtNanos;
     private volatile @Nullable Long silentSinceNanos;
-    private @Nullable Long probedAtNanos;
+    private volatile @Nullable Long probedAtNanos;
     private CompletableFuture<Void> probe = CompletableFuture.completedFuture(null);
 
     Endpoint(String url, Transport transport) {
@@ -45,12 +46,33 @@ final class Endpoint {
 
     /** Marks a discovered address, which another cluster may use now or later. */
     void expectCluster(String id) {
-        expectedCluster = id;
+        if (!id.equals(expectedCluster)) {
+            region = null;
+            expectedCluster = id;
+        }
     }
 
-    /** Whether the application gave this URL, or its node has confirmed the cluster's id. */
+    boolean isDiscovered() {
+        return expectedCluster != null;
+    }
+
+    /** Stops using a discovered address, as if its first probe had just failed. */
+    void distrust() {
+        probedAtNanos = System.nanoTime();
+        region = null;
+    }
+
+    /**
+     * Whether the application gave this URL, or a probe has confirmed the cluster's id since the
+     * last failure. A node names its region only if the id in the probe is its own.
+     */
     boolean isTrusted() {
-        return expectedCluster == null || region != null;
+        return !isDiscovered() || (region != null && !hasFailed());
+    }
+
+    /** One failed probe proves little, because the node or this process may be starting. */
+    boolean seemsUnusable() {
+        return region == null && probes.get() >= 3;
     }
 
     /** Whether the node has ever accepted requests when it was probed. */
@@ -126,7 +148,7 @@ final class Endpoint {
         return (cluster == null ? builder : builder.setHeader("Coterie-Cluster", cluster)).build();
     }
 
-    synchronized void probeAtMostEvery(Duration interval) {
+    void probeAtMostEvery(Duration interval) {
         if (!isWithin(probedAtNanos, interval)) {
             var unused = probe();
         }
@@ -139,6 +161,7 @@ final class Endpoint {
             Threads.REQUESTS.execute(() -> runProbe(started));
             probedAtNanos = System.nanoTime();
             probe = started;
+            probes.incrementAndGet();
         }
         return probe;
     }

@@ -124,6 +124,8 @@ final class Exchange {
     }
 
     /** Also frees the connection of a streamed response that has just begun. */
+    @SuppressWarnings(
+            "Interruption") // the JDK interrupts nothing, but ends the exchange only if true
     private void cancel() {
         response.cancel(true);
         var unused = response.thenAccept(late -> Response.closeUnchecked(late.body()));

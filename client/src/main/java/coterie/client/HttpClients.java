@@ -6,6 +6,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -215,6 +217,16 @@ final class HttpClients {
                         .replaceFirst(
                                 Pattern.quote(name),
                                 address.indexOf(':') < 0 ? address : "[" + address + "]"));
+    }
+
+    /** Whether the URL has a path prefix, or the JVM's settings name an HTTP proxy for it. */
+    static boolean isBehindProxy(String url) {
+        URI uri = URI.create(unescapeZone(url));
+        ProxySelector selector = ProxySelector.getDefault();
+        return !uri.getRawPath().isEmpty()
+                || (selector != null
+                        && selector.select(uri).stream()
+                                .anyMatch(proxy -> proxy.type() == Proxy.Type.HTTP));
     }
 
     /** The JDK rejects IPv6 zone ids in RFC 6874 syntax. */

@@ -9,9 +9,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,17 +25,27 @@ final class NodeSelector {
     /** Without probes, a node that did not respond is skipped for this long. */
     private static final Duration SKIP_DURATION = Duration.ofSeconds(5);
 
-    /** A discovered address may be permanently unreachable, as behind a proxy. */
-    private static final Duration UNTRUSTED_PROBE_INTERVAL = Duration.ofSeconds(5);
+    /** For a discovered member that has failed, or that no request has used lately. */
+    private static final Duration MEMBER_PROBE_INTERVAL = Duration.ofSeconds(5);
 
-    /** A probe's response lacks the region if a proxy has sent it, which may be temporary. */
+    /**
+     * A region is unknown if a proxy responds to the probes, or a discovered address is
+     * unreachable. Either is usually permanent.
+     */
     private static final Duration REGION_PROBE_INTERVAL = Duration.ofMinutes(1);
+
+    /** The targets for which every member is as good as a given URL, unlike {@code /metrics}. */
+    private static final Pattern FOR_ANY_MEMBER =
+            Pattern.compile(
+                    "/v1/((kv|strong|siblings|kv-json|strong-json|buckets|changes|locks|transactions)/"
+                            + "|(batch|snapshot|cluster|cluster/ring)($|\\?))");
 
     // Each penalty outweighs all smaller ones.
     private static final long BUSY = 1;
-    private static final long SUSPECT = 1L << 1;
-    private static final long SICK = 1L << 2;
-    private static final long PER_ATTEMPT = 1L << 3;
+    private static final long NO_SHORTCUT = 1L << 1;
+    private static final long SUSPECT = 1L << 2;
+    private static final long SICK = 1L << 3;
+    private static final long PER_ATTEMPT = 1L << 4;
     private static final long REMOTE = 1L << 41;
     private static final long NOT_READY = 1L << 42;
     private static final long DOWN = 1L << 43;
@@ -61,6 +73,10 @@ final class NodeSelector {
         return routing;
     }
 
+    List<String> givenUrls() {
+        return seeds.stream().map(seed -> seed.url).toList();
+    }
+
     /** The scheme for members' addresses, with its separator. */
     String scheme() {
         return seeds.stream().anyMatch(seed -> seed.url.startsWith("https:"))
@@ -70,8 +86,7 @@ final class NodeSelector {
 
     /** Probes and hedging are of no use without a choice of nodes. */
     boolean usesProbes() {
-        return !routing.isPlain()
-                && (seeds.size() > 1 || routing.isDirect() || routing.region() != null);
+        return !routing.isPlain() && (nodes.size() > 1 || routing.region() != null);
     }
 
     /**
@@ -79,11 +94,31 @@ final class NodeSelector {
      * #choose}, because a probe that ends in between may show that the chosen node is remote.
      */
     List<Endpoint> unidentified() {
-        return seeds.stream().filter(node -> usesRegions() && !node.isIdentified()).toList();
+        List<Endpoint> unidentified = new ArrayList<>();
+        for (Endpoint seed : seeds) {
+            if (!seed.isIdentified() && usesRegions()) {
+                unidentified.add(seed);
+            }
+        }
+        return unidentified;
     }
 
+    /** Whether a request may have to choose among the given URLs by their regions. */
     private boolean usesRegions() {
-        return usesProbes() && routing.otherRegions() != OtherRegions.ALWAYS;
+        return !routing.isPlain()
+                && (seeds.size() > 1 || routing.region() != null)
+                && routing.otherRegions() != OtherRegions.ALWAYS;
+    }
+
+    /** No request waits for the region of a single URL, but the discovery of members needs it. */
+    CompletableFuture<Void> findRegion() {
+        Endpoint only = seeds.get(0);
+        if (usesRegions() || only.isIdentified()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        firstUsed.set(only);
+        // If the probe fails, the region stays unknown until the next discovery.
+        return only.probe().exceptionally(failure -> null);
     }
 
     @Nullable String region() {
@@ -100,8 +135,9 @@ final class NodeSelector {
      * Returns the best node, even if it is down, or null if all are in other regions.
      *
      * @param tried the node of each earlier attempt
+     * @param isRepeatable whether another node can take over from one that has the request
      */
-    @Nullable Endpoint choose(String target, int turn, List<Endpoint> tried) {
+    @Nullable Endpoint choose(String target, int turn, List<Endpoint> tried, boolean isRepeatable) {
         probeAvoidedNodes();
         if (usesRegions() && routing.region() == null && firstUsed.get() == null) {
             for (Endpoint seed : seeds) {
@@ -114,12 +150,22 @@ final class NodeSelector {
                 }
             }
         }
-        List<Endpoint> candidates = new ArrayList<>(nodes);
-        candidates.removeIf(node -> !isAllowed(node));
+        List<Endpoint> replicas = replicasOf(target);
+        List<Endpoint> all = nodes;
+        boolean hasMembers = all.size() > seeds.size();
+        boolean usesMembers =
+                hasMembers && (!replicas.isEmpty() || FOR_ANY_MEMBER.matcher(target).lookingAt());
+        List<Endpoint> candidates = new ArrayList<>();
+        int local = 0;
+        for (Endpoint node : usesMembers ? all : seeds) {
+            if (isAllowed(node)) {
+                candidates.add(node);
+                local += isRemote(node) ? 0 : 1;
+            }
+        }
         // An unresponsive node must not occupy all connections. A popular key's replica needs more
         // than an equal share.
-        long local = candidates.stream().filter(node -> !isRemote(node)).count();
-        long shares = Math.max(1, routing.isDirect() ? Math.min(2, local) : local);
+        long shares = Math.max(1, replicas.isEmpty() ? local : Math.min(2, local));
         long share = (transport.maxConnections() + shares - 1) / shares;
         List<Endpoint> best = new ArrayList<>();
         long lowest = Long.MAX_VALUE;
@@ -127,6 +173,10 @@ final class NodeSelector {
             long penalty =
                     penalty(node)
                             + PER_ATTEMPT * Collections.frequency(tried, node)
+                            + (!node.isDiscovered()
+                                            || isShortcut(node, replicas, tried, isRepeatable)
+                                    ? 0
+                                    : NO_SHORTCUT)
                             + (node.inFlight.get() < share ? 0 : BUSY);
             if (penalty < lowest) {
                 lowest = penalty;
@@ -137,12 +187,30 @@ final class NodeSelector {
             }
         }
         // The first replica is a primary for every N, and the proposer of a strong key.
-        for (Endpoint replica : replicasOf(target)) {
+        for (Endpoint replica : replicas) {
             if (best.contains(replica)) {
                 return replica;
             }
         }
         return best.isEmpty() ? null : best.get(Math.floorMod(turn, best.size()));
+    }
+
+    /**
+     * Whether a discovered member is better than the given URLs. It is not after another member has
+     * had the request. A given node would also know by gossip that this member is frozen, so a
+     * request that cannot be repeated needs a recent response from it.
+     */
+    private static boolean isShortcut(
+            Endpoint member, List<Endpoint> replicas, List<Endpoint> tried, boolean isRepeatable) {
+        if (!replicas.contains(member)
+                || (!tried.isEmpty() && tried.stream().anyMatch(Endpoint::isDiscovered))) {
+            return false;
+        }
+        if (isRepeatable || member.hasRespondedWithin(Endpoint.PROBE_INTERVAL)) {
+            return true;
+        }
+        member.probeAtMostEvery(MEMBER_PROBE_INTERVAL);
+        return false;
     }
 
     private long penalty(Endpoint node) {
@@ -168,7 +236,7 @@ final class NodeSelector {
         if (routing.otherRegions() != OtherRegions.NEVER || !isRemote(node)) {
             return node.isTrusted();
         }
-        if (routing.region() == null && !hasWarned.getAndSet(true)) {
+        if (routing.region() == null && !node.isDiscovered() && !hasWarned.getAndSet(true)) {
             System.getLogger("coterie.client")
                     .log(
                             System.Logger.Level.WARNING,
@@ -192,7 +260,8 @@ final class NodeSelector {
         if (usesProbes()) {
             for (Endpoint node : nodes) {
                 if (!node.isTrusted()) {
-                    node.probeAtMostEvery(UNTRUSTED_PROBE_INTERVAL);
+                    node.probeAtMostEvery(
+                            node.seemsUnusable() ? REGION_PROBE_INTERVAL : MEMBER_PROBE_INTERVAL);
                 } else if (node.hasFailed() || node.isSuspect()) {
                     node.probeAtMostEvery(Endpoint.PROBE_INTERVAL);
                 } else if (node.region() == null) {

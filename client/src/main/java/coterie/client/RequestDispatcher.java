@@ -106,7 +106,9 @@ final class RequestDispatcher {
         CompletableFuture<Response> result =
                 new Call(this, request, timeout, plan, resends).start(mayBlock);
         if (nodes.routing().isDirect()) {
-            var unused = result.thenAccept(response -> discovery.onResponse(request, response));
+            var unused =
+                    result.thenAccept(
+                            response -> discovery.onResponse(request, plan.routeBy(), response));
         }
         return result;
     }

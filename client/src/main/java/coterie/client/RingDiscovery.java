@@ -21,32 +21,59 @@ final class RingDiscovery {
     private static final Duration MAX_AGE = Duration.ofSeconds(10);
     private static final Duration MIN_AGE = Duration.ofSeconds(1);
 
+    /** A role or a proxy that hides the ring rarely changes. */
+    private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMinutes(1);
+
     private final NodeSelector nodes;
     private final Function<Request, CompletableFuture<Response>> send;
     private final AtomicBoolean isRunning = new AtomicBoolean();
     private volatile long fetchedAtNanos = System.nanoTime() - MAX_AGE.toNanos();
+    private volatile boolean hasFailed;
     private volatile String epoch = "";
     private String ringVersion = "";
     private List<List<String>> ring = List.of();
-    private boolean hasWarned;
 
     RingDiscovery(NodeSelector nodes, Function<Request, CompletableFuture<Response>> send) {
         this.nodes = nodes;
         this.send = send;
     }
 
-    /** Fetches again, with this request's access token, if the ring is old or has another epoch. */
-    void onResponse(Request request, Response response) {
-        String reported = response.header("Coterie-Epoch");
-        Duration maxAge = reported == null || reported.equals(epoch) ? MAX_AGE : MIN_AGE;
-        if (System.nanoTime() - fetchedAtNanos >= maxAge.toNanos() && !isRunning.getAndSet(true)) {
+    /**
+     * Fetches again if the ring is old or has another epoch. Only an accepted request that the ring
+     * would route causes that, and lends its access token.
+     */
+    void onResponse(Request request, String routeBy, Response response) {
+        long ageNanos = System.nanoTime() - fetchedAtNanos;
+        if (ageNanos >= MIN_AGE.toNanos()
+                && ageNanos >= maxAge(response).toNanos()
+                && (response.status() < 400 || response.status() == 404)
+                && KeyPlacement.partitionOf(routeBy, 1) == 0
+                && !isRunning.getAndSet(true)) {
             String authorization = request.headers().get("Authorization");
             var unused =
-                    get("/v1/cluster", authorization)
+                    CompletableFuture.runAsync(this::requireNoProxy, Threads::runCallback)
+                            .thenCompose(ignored -> nodes.findRegion())
+                            .thenCompose(ignored -> get("/v1/cluster", authorization))
                             .thenCompose(cluster ->
                                     fetchRing(cluster, authorization)
                                             .thenRun(() -> publish(cluster)))
                             .whenComplete((ignored, failure) -> finish(failure));
+        }
+    }
+
+    private Duration maxAge(Response response) {
+        String reported = response.header("Coterie-Epoch");
+        return hasFailed
+                ? PAUSE_AFTER_FAILURE
+                : reported == null || reported.equals(epoch) ? MAX_AGE : MIN_AGE;
+    }
+
+    /** The application may depend on what a proxy does, so the client does not bypass it. */
+    private void requireNoProxy() {
+        for (String url : nodes.givenUrls()) {
+            if (HttpClients.isBehindProxy(url)) {
+                throw new IllegalStateException(url + " is behind a proxy");
+            }
         }
     }
 
@@ -86,6 +113,7 @@ final class RingDiscovery {
             if (member.path("http").isTextual()
                     && !member.path("state").asText().equals("removed")
                     && nodes.region() != null
+                    && !HttpClients.isBehindProxy(nodes.scheme() + member.path("http").asText())
                     && (mayLeaveRegion || member.path("region").asText().equals(nodes.region()))) {
                 addresses.put(member.path("id").asText(), member.path("http").asText());
             }
@@ -93,15 +121,18 @@ final class RingDiscovery {
         nodes.setMembers(cluster.path("cluster").asText(), addresses, ring);
     }
 
+    /** A failure costs only a hop, and the application has not asked for the ring. */
     private void finish(@Nullable Throwable failure) {
-        if (failure != null && !hasWarned && !CoterieException.hasCode(failure, "closed")) {
-            hasWarned = true;
+        if (failure != null) {
             System.getLogger("coterie.client")
                     .log(
-                            System.Logger.Level.WARNING,
-                            "cannot fetch the ring, so requests may take an extra hop: "
-                                    + failure.getMessage());
+                            System.Logger.Level.DEBUG,
+                            "cannot fetch the ring: " + failure.getMessage());
         }
+        hasFailed =
+                failure != null
+                        && !(failure.getCause() instanceof CoterieException problem
+                                && problem.isTransient());
         fetchedAtNanos = System.nanoTime();
         isRunning.set(false);
     }

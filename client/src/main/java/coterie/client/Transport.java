@@ -218,7 +218,7 @@ final class Transport {
         }
     }
 
-    /** See {@link Exchange#Exchange}. */
+    /** See {@link Exchange}. */
     Exchange send(
             HttpRequest request,
             Duration timeout,

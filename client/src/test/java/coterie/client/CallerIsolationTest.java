@@ -26,7 +26,7 @@ class CallerIsolationTest {
 
     @AutoClose
     private final Coterie client =
-            Coterie.builder(node.url()).maxConnections(1).timeout(Duration.ofDays(1)).build();
+            node.builder().maxConnections(1).timeout(Duration.ofDays(1)).build();
 
     private final Bucket<String> bucket = client.bucket("b", Codec.TEXT, String::concat);
 

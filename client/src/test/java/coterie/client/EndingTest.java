@@ -38,7 +38,7 @@ class EndingTest {
 
     @AutoClose
     private final Coterie client =
-            Coterie.builder(node.url()).maxConnections(1).timeout(Duration.ofDays(1)).build();
+            node.builder().maxConnections(1).timeout(Duration.ofDays(1)).build();
 
     private final Bucket<String> bucket = client.bucket("b", Codec.TEXT, String::concat);
     private final StrongBucket<String> strong = client.strongBucket("b", Codec.TEXT);

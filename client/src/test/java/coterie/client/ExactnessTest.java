@@ -35,8 +35,7 @@ class ExactnessTest {
 
     @AutoClose private final MockNode node = new MockNode();
 
-    @AutoClose
-    private final Coterie client = Coterie.builder(node.url()).timeout(Duration.ofDays(1)).build();
+    @AutoClose private final Coterie client = node.builder().timeout(Duration.ofDays(1)).build();
 
     private final Bucket<Numbers> bucket =
             client.bucket("b", Codec.json(Numbers.class), (a, b) -> a);
@@ -324,7 +323,7 @@ class ExactnessTest {
         assertThatThrownBy(() -> bucket.get(null).join()).hasMessage("the key or prefix is null");
         assertThatThrownBy(() -> Coterie.of(node.url() + "," + node.url()))
                 .hasMessageContaining("each in its own string");
-        assertThatThrownBy(() -> Coterie.builder(node.url()).timeout(Duration.ZERO))
+        assertThatThrownBy(() -> node.builder().timeout(Duration.ZERO))
                 .hasMessageContaining("must be positive");
         assertThatThrownBy(() -> HttpClients.template(Request.of("GET", "v1/node")))
                 .hasMessageContaining("must begin with /");

@@ -25,7 +25,7 @@ class FlushTest {
     private static final String UNKNOWN = "{'status':503,'problem':{}}\n";
 
     @AutoClose private final MockNode node = new MockNode();
-    @AutoClose private final Coterie client = Coterie.builder(node.url()).attempts(1).build();
+    @AutoClose private final Coterie client = node.builder().attempts(1).build();
     private final MapBucket maps = client.maps("flushed");
     private final Batch batch = client.blocking().batch();
 

@@ -39,6 +39,7 @@ class LongPollTest {
     @AutoClose
     private final Coterie client =
             Coterie.builder("http://127.0.0.1:" + mockNode.getLocalPort())
+                    .directRouting(false)
                     .timeout(Duration.ofDays(1))
                     .maxConnections(1)
                     .build();

@@ -60,6 +60,11 @@ final class MockNode implements AutoCloseable {
         return "http://" + address();
     }
 
+    /** The discovery of members would add requests at any time, and take scripted responses. */
+    Coterie.Builder builder() {
+        return Coterie.builder(url()).directRouting(false);
+    }
+
     long count(String text) {
         return received.stream().filter(request -> request.line().contains(text)).count();
     }

@@ -11,8 +11,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which nodes get requests. The client's timeout exceeds the test's, so waiting for it fails. */
 class NodeChoiceTest {
@@ -24,7 +22,7 @@ class NodeChoiceTest {
     NodeChoiceTest() throws IOException {}
 
     private Coterie.Builder both() {
-        return Coterie.builder(first.url(), second.url());
+        return Coterie.builder(first.url(), second.url()).directRouting(false);
     }
 
     private void connect(Coterie.Builder builder) {
@@ -178,35 +176,10 @@ class NodeChoiceTest {
     @Test
     void plainRotationUsesAllRegionsWithoutProbesOrResending() {
         second.headers.put("Coterie-Region", "east");
-        connect(both().plainRotation());
+        connect(Coterie.builder(first.url(), second.url()).plainRotation());
         assertThat(shareOfTwentyWrites(second)).isEqualTo(10);
         first.drops = line -> true;
         assertThatThrownBy(() -> bucket.add("k", "v")).hasMessageContaining("unreachable");
         assertThat(first.count("GET") + second.count("GET")).isZero();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"true", "false"})
-    void aDiscoveredAddressGetsTheTokenOnlyIfItConfirmsTheCluster(boolean confirms) {
-        first.documents.put(
-                "/v1/cluster",
-                "{'cluster':'c','members':[{'id':'n2','region':'home','http':'"
-                        + second.address()
-                        + "'}]}");
-        first.documents.put(
-                "/v1/cluster/ring", "{'epoch':1,'partitions':[{'preferenceList':['n2']}]}");
-        if (!confirms) {
-            second.headers.clear();
-        }
-        connect(Coterie.builder(first.url()).token("secret").directRouting());
-        writeUntil(() -> second.count(confirms ? "PUT" : "/health/") > 0);
-
-        assertThat(shareOfTwentyWrites(second) > 0).isEqualTo(confirms);
-        assertThat(second.received)
-                .allSatisfy(request -> {
-                    assertThat(request.headers().getFirst("Coterie-Cluster")).isEqualTo("c");
-                    assertThat(request.headers().containsKey("Authorization"))
-                            .isEqualTo(request.line().contains("/v1/"));
-                });
     }
 }

@@ -15,8 +15,7 @@ class PartialWriteTest {
 
     /** With one attempt, only the node reads before a write. */
     @AutoClose
-    private final Coterie client =
-            Coterie.builder(node.url()).timeout(Duration.ofDays(1)).attempts(1).build();
+    private final Coterie client = node.builder().timeout(Duration.ofDays(1)).attempts(1).build();
 
     PartialWriteTest() throws IOException {
         node.headers.put("Coterie-Partial", "true");

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Which writes are sent again after their connection has broken. */
 class ResendTest {
     @AutoClose private final MockNode node = new MockNode();
-    @AutoClose private final Coterie client = Coterie.builder(node.url()).attempts(2).build();
+    @AutoClose private final Coterie client = node.builder().attempts(2).build();
     private final Bucket<String> bucket = client.bucket("b", Codec.TEXT, String::concat);
 
     ResendTest() throws IOException {}
@@ -76,7 +76,7 @@ class ResendTest {
         "plain rotation, PUT DELETE"
     })
     void anOverwriteOrDeleteReadsFirstOnlyIfItMayBeResent(String kind, String methods) {
-        Coterie.Builder builder = Coterie.builder(node.url());
+        Coterie.Builder builder = node.builder();
         try (Coterie view =
                 switch (kind) {
                     case "one attempt" -> builder.attempts(1).build();
@@ -174,7 +174,7 @@ class ResendTest {
     void eachCallHasANewIdWhoseNumberRisesOnlyAfterAnUnknownOutcome(String kind) {
         node.documents.put("/v1/batch", "{'status':204}");
         node.respondWith("drop", "429", "504");
-        try (Coterie view = Coterie.of(node.url()).with("coterie-attempt", "0123456789abcdef.7")) {
+        try (Coterie view = node.builder().build().with("coterie-attempt", "0123456789abcdef.7")) {
             for (int call = 0; call < 2; call++) {
                 CompletableFuture<?> write =
                         switch (kind) {

@@ -102,7 +102,12 @@ class RetriesTest {
     void requestIsRetriedOnlyWhenSafe(
             String kind, String responses, int expectedAttempts, String expectedOutcome) {
         scriptedResponses.addAll(List.of(responses.split(";", -1)));
-        Coterie client = Coterie.builder(url).timeout(Duration.ofDays(1)).attempts(2).build();
+        Coterie client =
+                Coterie.builder(url)
+                        .directRouting(false)
+                        .timeout(Duration.ofDays(1))
+                        .attempts(2)
+                        .build();
         Bucket<String> bucket = client.bucket("b", Codec.TEXT, String::concat);
 
         assertThat(
@@ -137,7 +142,12 @@ class RetriesTest {
     @Test
     void stalledResponseTimesOut() {
         scriptedResponses.addAll(List.of("stalls", "stalls"));
-        Coterie client = Coterie.builder(url).attempts(1).timeout(Duration.ofMillis(500)).build();
+        Coterie client =
+                Coterie.builder(url)
+                        .directRouting(false)
+                        .attempts(1)
+                        .timeout(Duration.ofMillis(500))
+                        .build();
         assertThatThrownBy(client.send(Request.of("GET", "/"))::join)
                 .hasMessageContaining("no response in time");
         assertThatThrownBy(() -> client.open(Request.of("GET", "/")).join().body())
@@ -153,7 +163,12 @@ class RetriesTest {
     void repeatedCommitKeepsUnknownOutcomeUntilItSucceeds() {
         scriptedResponses.addAll(List.of("breaks", "429 overloaded"));
         Transaction transaction =
-                Coterie.builder(url).timeout(Duration.ofDays(1)).attempts(1).build().transaction();
+                Coterie.builder(url)
+                        .directRouting(false)
+                        .timeout(Duration.ofDays(1))
+                        .attempts(1)
+                        .build()
+                        .transaction();
         assertThat(Stream.generate(() -> outcomeOf(transaction.commit())).limit(3))
                 .containsExactly("unknown", "unknown", "done");
     }

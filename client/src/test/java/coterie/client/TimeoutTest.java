@@ -34,7 +34,7 @@ class TimeoutTest {
     void aWriteThatTimesOutInTheQueueIsNeverSent() {
         node.holds = line -> true;
         try (Coterie client =
-                Coterie.builder(node.url()).maxConnections(1).timeout(Duration.ofDays(1)).build()) {
+                node.builder().maxConnections(1).timeout(Duration.ofDays(1)).build()) {
             var held = client.send(Request.of("GET", "/"));
             assertNotApplied(client, "maxConnections is 1");
             node.resumed.complete(null);

@@ -29,7 +29,7 @@ class TransactTest {
 
     @AutoClose
     private final BlockingCoterie client =
-            Coterie.builder(node.url()).attempts(1).timeout(Duration.ofDays(1)).build().blocking();
+            node.builder().attempts(1).timeout(Duration.ofDays(1)).build().blocking();
 
     private final BlockingStrongBucket<Integer> bank =
             client.strongBucket("b", Codec.json(Integer.class));

@@ -11,7 +11,7 @@ class UserAgentTest {
     @Test
     void requestsAndProbesNameTheVersionUnlessTheCallerSetsTheHeader() throws IOException {
         try (MockNode node = new MockNode();
-                Coterie client = Coterie.builder(node.url()).region("home").build()) {
+                Coterie client = node.builder().region("home").build()) {
             client.send(Request.of("GET", "/default")).join();
             assertThat(node.count("/health/ready")).isPositive();
             assertThat(node.valuesOf("User-Agent"))

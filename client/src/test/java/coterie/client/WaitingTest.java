@@ -21,8 +21,7 @@ class WaitingTest {
     @AutoClose private final MockNode node = new MockNode();
 
     @AutoClose
-    private final Coterie client =
-            Coterie.builder(node.url()).attempts(1).timeout(Duration.ofDays(1)).build();
+    private final Coterie client = node.builder().attempts(1).timeout(Duration.ofDays(1)).build();
 
     WaitingTest() throws IOException {
         node.documents.put("/v1/locks/l", "{'token':7,'owner':'ann'}");
@@ -41,7 +40,7 @@ class WaitingTest {
     @Test
     void aRetryWaitsOnlyForTheTimeThatIsLeft() {
         node.respondWith("503");
-        try (Coterie retrying = Coterie.of(node.url()).withTimeout(HOUR)) {
+        try (Coterie retrying = node.builder().build().withTimeout(HOUR)) {
             retrying.maps("b")
                     .changes("c", ChangeOptions.DEFAULT.waiting(Duration.ofMillis(10)))
                     .join();
@@ -53,7 +52,7 @@ class WaitingTest {
 
     @Test
     void aWrongRegionEndsAWatch() {
-        try (Coterie misplaced = Coterie.builder(node.url()).region("eats").build()) {
+        try (Coterie misplaced = node.builder().region("eats").build()) {
             assertThatThrownBy(misplaced.strongBucket("b", Codec.TEXT).watch(SEEN)::join)
                     .hasMessageContaining("'eats'");
         }

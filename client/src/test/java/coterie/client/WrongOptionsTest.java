@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** An option that cannot work is named before any request, and a harmless one is accepted. */
 class WrongOptionsTest {
     @AutoClose private final MockNode node = new MockNode();
-    @AutoClose private final Coterie client = Coterie.of(node.url());
+    @AutoClose private final Coterie client = node.builder().build();
 
     WrongOptionsTest() throws IOException {}
 
@@ -49,11 +49,7 @@ class WrongOptionsTest {
     void harmlessOptionsStayAccepted(@TempDir Path directory) throws Exception {
         Path empty = Files.createFile(directory.resolve("ca.pem"));
         try (Coterie lenient =
-                Coterie.builder(node.url())
-                        .attempts(0)
-                        .trust(empty)
-                        .timeout(Duration.ofDays(1))
-                        .build()) {
+                node.builder().attempts(0).trust(empty).timeout(Duration.ofDays(1)).build()) {
             lenient.deleteProperties("b").join();
         }
         Coterie.of(node.url(), "http://127.0.0.1:81010").close();

@@ -87,13 +87,16 @@ public final class CoterieCluster
     }
 
     /**
-     * Returns a shared client of the given nodes, or of all if none is given. Do not close it: the
-     * extension does.
+     * Returns a shared client of the given nodes, or of all if none is given. It uses them in
+     * rotation, and no others. Do not close it: the extension does.
      */
     public synchronized Coterie client(String... nodes) {
         return clients.computeIfAbsent(
                 nodes.length == 0 ? urls() : Stream.of(nodes).map(this::url).toList(),
-                targets -> Coterie.of(targets.toArray(String[]::new)));
+                targets ->
+                        Coterie.builder(targets.toArray(String[]::new))
+                                .directRouting(false)
+                                .build());
     }
 
     /** Stops the node abruptly, if it is running. It keeps its data. */

@@ -110,7 +110,8 @@ final class SickNodeExperiment {
         SickNodeLoad load = new SickNodeLoad(random);
         double seconds;
         try (Balancer balancer = new Balancer(cluster.servers(), SickNodeLoad.BUCKET, values);
-                Coterie client = hasClient ? Coterie.of(urls) : null;
+                Coterie client =
+                        hasClient ? Coterie.builder(urls).directRouting(false).build() : null;
                 load) {
             long startNanos = System.nanoTime();
             balancer.startHealthChecks(cluster.probe(), SickCluster.HEALTH_PATH);

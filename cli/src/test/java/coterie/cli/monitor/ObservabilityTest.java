@@ -47,7 +47,9 @@ class ObservabilityTest {
 
     private static JsonNode explain(EmbeddedCluster cluster, int node, Request request) {
         String header =
-                Coterie.of(cluster.url(node))
+                Coterie.builder(cluster.url(node))
+                        .directRouting(false)
+                        .build()
                         .withTimeout(Await.LIMIT)
                         .send(request.with("Coterie-Explain", "true"))
                         .join()
@@ -273,6 +275,7 @@ class ObservabilityTest {
     private static String explainRead(String url, String path) {
         return String.valueOf(
                 Coterie.builder(url)
+                        .directRouting(false)
                         .timeout(Await.LIMIT)
                         .attempts(1)
                         .build()

@@ -33,7 +33,7 @@ public final class CounterLoad implements AutoCloseable {
     private volatile boolean isRunning = true;
 
     public CounterLoad(int clientCount, LoadGate gate, String... urls) {
-        client = Coterie.of(urls);
+        client = Coterie.builder(urls).directRouting(false).build();
         maps = client.with("Coterie-Timeout-Ms", "1000").maps("counters").blocking();
         await(
                 "maps are available",

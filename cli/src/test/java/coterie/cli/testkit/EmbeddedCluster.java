@@ -79,10 +79,12 @@ public final class EmbeddedCluster implements AutoCloseable {
         return new ApiClient(url(node));
     }
 
+    /** Uses the nodes in rotation, so that a test also covers those that forward its keys. */
     public Coterie client() {
         return Coterie.builder(cluster.urls().toArray(String[]::new))
                 .timeout(Await.LIMIT)
                 .attempts(12)
+                .directRouting(false)
                 .build();
     }
 

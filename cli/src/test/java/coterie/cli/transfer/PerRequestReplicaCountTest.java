@@ -49,7 +49,11 @@ class PerRequestReplicaCountTest {
         try (EmbeddedCluster cluster =
                         new EmbeddedCluster(directory, NODES, new SettingSources())
                                 .awaitClusterId();
-                Coterie client = Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).build()) {
+                Coterie client =
+                        Coterie.builder(cluster.url(0))
+                                .timeout(Await.LIMIT)
+                                .directRouting(false)
+                                .build()) {
             cluster.awaitSafe();
             ApiClient api = cluster.api(0);
             for (String bucket : List.of("exported", "deleted", "degraded")) {

@@ -169,7 +169,11 @@ class UnreachableRegionTest {
 
     @Test
     void theJavaClientReportsTheRegion() {
-        try (Coterie client = Coterie.of(cluster.url(EAST)).withTimeout(Await.LIMIT)) {
+        try (Coterie client =
+                Coterie.builder(cluster.url(EAST))
+                        .timeout(Await.LIMIT)
+                        .directRouting(false)
+                        .build()) {
             var orders = client.bucket("orders@", Codec.BYTES, (first, _) -> first);
             var local =
                     client.with(Options.DEFAULT.local())

@@ -429,7 +429,8 @@ class ClientScenariosTest {
                 """
                 import coterie.client.*;
                 class Outcomes { public static void main(String[] urls) {
-                    var builder = Coterie.builder(urls).attempts(2).timeout(java.time.Duration.ofMinutes(1));
+                    var builder = Coterie.builder(urls).attempts(2).directRouting(false);
+                    builder.timeout(java.time.Duration.ofMinutes(1));
                     try (Coterie coterie = builder.build()) { for (int i = 0; i < 3; i++) { %s } }
                 } }
                 """

@@ -69,11 +69,7 @@ class DirectRoutingTest {
         try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 6, new SettingSources());
                 Coterie rotating = cluster.client();
                 Coterie direct =
-                        Coterie.builder(cluster.url(0))
-                                .timeout(Await.LIMIT)
-                                .attempts(12)
-                                .directRouting()
-                                .build()) {
+                        Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).attempts(12).build()) {
             cluster.awaitClusterId().awaitSafe();
             assertThat(forwardedShare(cluster, rotating, 20)).isGreaterThan(0.25);
             // A stalled machine makes nodes and the client divert writes, so any one round may
@@ -107,12 +103,33 @@ class DirectRoutingTest {
     }
 
     @Test
+    void eachKeyGoesToTheFirstNodeOfItsPreferenceList() throws Exception {
+        try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 6, new SettingSources());
+                Coterie client = Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).build()) {
+            cluster.awaitClusterId().awaitSafe();
+            for (int i = 0; i < 20; i++) {
+                String bucket = i % 2 == 0 ? "plain" : "orders%40";
+                String key = "%C3%BC" + "k".repeat(4 * i) + "/" + i;
+                Request list =
+                        Request.of(
+                                "GET",
+                                "/v1/cluster/preference-list?bucket=" + bucket + "&key=" + key);
+                String first =
+                        client.send(list).join().successful().json().at("/primaries/0").asText();
+                Request read = Request.of("GET", "/v1/kv/" + bucket + "/" + key);
+                await(
+                        first + " coordinates " + read,
+                        () -> first.equals(client.send(read).join().header("Coterie-Coordinator")));
+            }
+        }
+    }
+
+    @Test
     void aClientWithUrlsOfTwoRegionsUsesOnlyTheMembersOfTheFirst() throws Exception {
         try (EmbeddedCluster cluster = new EmbeddedCluster(directory, 3, 2, new SettingSources());
                 Coterie client =
                         Coterie.builder(cluster.url(3), cluster.url(0))
                                 .timeout(Await.LIMIT)
-                                .directRouting()
                                 .build()) {
             List<String> used = new ArrayList<>();
             await(
@@ -139,11 +156,7 @@ class DirectRoutingTest {
                         new EmbeddedCluster(
                                 directory, 6, new SettingSources().flag(Setting.PARTITIONS, "64"));
                 Coterie rotating = cluster.client();
-                Coterie direct =
-                        Coterie.builder(cluster.url(0))
-                                .timeout(Await.LIMIT)
-                                .directRouting()
-                                .build()) {
+                Coterie direct = Coterie.builder(cluster.url(0)).timeout(Await.LIMIT).build()) {
             cluster.awaitClusterId().awaitSafe();
             for (int round = 0; round < 6; round++) {
                 for (Coterie client :

@@ -70,8 +70,8 @@ final class JavaDriver implements AutoCloseable {
     private Versioned<List<String>> seen;
 
     JavaDriver(String urls) {
-        cartClient = Coterie.builder(urls.split(",", -1)).build();
-        client = Coterie.builder(urls.split(",", -1)).build();
+        cartClient = Coterie.builder(urls.split(",", -1)).directRouting(false).build();
+        client = Coterie.builder(urls.split(",", -1)).directRouting(false).build();
     }
 
     String run(String step) throws IOException, GeneralSecurityException {
@@ -137,7 +137,9 @@ final class JavaDriver implements AutoCloseable {
     private String connect(String urls, Map<String, String> settings)
             throws IOException, GeneralSecurityException {
         Coterie.Builder builder =
-                Coterie.builder(urls.split(",", -1)).timeout(Duration.ofSeconds(60));
+                Coterie.builder(urls.split(",", -1))
+                        .directRouting(false)
+                        .timeout(Duration.ofSeconds(60));
         for (Map.Entry<String, String> setting : settings.entrySet()) {
             String value = setting.getValue();
             builder =

@@ -118,7 +118,9 @@ class ProxiesTest {
                     .isEqualTo(
                             (setup == Setup.DOCUMENTED_HAPROXY ? "\"" : "W/\"") + version + "\"");
             Coterie client =
-                    Coterie.of(proxy.url())
+                    Coterie.builder(proxy.url())
+                            .directRouting(false)
+                            .build()
                             .withTimeout(Await.LIMIT)
                             .with("Accept-Encoding", "gzip");
             assertThat(client.strongBucket(setup.name(), Codec.BYTES).get("k").join().version())

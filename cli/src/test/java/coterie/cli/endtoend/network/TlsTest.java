@@ -183,7 +183,6 @@ class TlsTest {
                         .timeout(Await.LIMIT)
                         .trust(directory.resolve("ca.pem"))
                         .token(token)
-                        .directRouting()
                         .build()) {
             await(
                     "a discovered member serves a read",
