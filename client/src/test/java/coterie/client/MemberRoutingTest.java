@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.URI;
@@ -174,7 +175,9 @@ class MemberRoutingTest {
         ProxySelector before = ProxySelector.getDefault();
         ProxySelector.setDefault(
                 ProxySelector.of(
-                        new InetSocketAddress("127.0.0.1", URI.create(member.url()).getPort())));
+                        new InetSocketAddress(
+                                InetAddress.getLoopbackAddress(),
+                                URI.create(member.url()).getPort())));
         try {
             assertThat(HttpClients.isBehindProxy(given.url())).isTrue();
         } finally {

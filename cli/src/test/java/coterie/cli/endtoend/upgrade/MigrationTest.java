@@ -10,6 +10,7 @@ import coterie.cli.testkit.PartitionableCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -132,7 +133,7 @@ class MigrationTest {
         checksum.update(lines.getBytes(UTF_8));
         Files.writeString(
                 cluster.dataDirectory(node).resolve("coterie.folder"),
-                "%schecksum %08x\n".formatted(lines, checksum.getValue()));
+                lines + "checksum " + HexFormat.of().toHexDigits((int) checksum.getValue()) + "\n");
     }
 
     private ApiClient admin(int node) {
