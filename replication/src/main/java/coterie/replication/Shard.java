@@ -184,10 +184,8 @@ public final class Shard {
         }
         context.trust().onMetadataChanged(before);
         coordinator.readChecks().onMetadataChanged(before, metadata);
-
         replicaCountRaiser.reconcile();
         missedChangeRepair.reconcile();
-
         indexer.reconcile();
     }
 

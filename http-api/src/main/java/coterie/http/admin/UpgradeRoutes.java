@@ -46,8 +46,7 @@ public record UpgradeRoutes(
     public void makeFinal(HttpExchange exchange) {
         ClusterMetadata state = cluster.metadata();
         // A node that waits for a migration serves nothing else. Without a leader, its access
-        // tokens
-        // may be outdated, and nothing could be committed.
+        // tokens may be outdated, and nothing could be committed.
         if (!state.needsMigration() || changes.metadataLog().leader() == null) {
             gate.requireOpen(exchange);
         }

@@ -209,8 +209,7 @@ public final class RingController {
             return;
         }
         if (!metadataLog.voters().contains(self)) {
-            // This node gets no heartbeats, and sends no reports whose replies would name new
-            // entries.
+            // This node gets no heartbeats, and sends no report whose reply would name an entry.
             metadataLog.catchUp(leader);
         }
         // A leader of the last release would wait for every member and for the ring change.
