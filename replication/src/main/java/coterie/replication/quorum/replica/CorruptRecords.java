@@ -143,7 +143,10 @@ public final class CorruptRecords {
      * before a new or damaged replica has overlooked it.
      */
     public void searchForOldLostKeys(List<PartitionId> partitions) {
-        lostKeys.search(partitions);
+        // A new cluster migrates too, and its first comparisons must not be refused.
+        if (shard.engine().statistics().keys() > 0) {
+            lostKeys.search(partitions);
+        }
     }
 
     /** Whether only this replica knows of a loss, so that a new one would report absent keys. */

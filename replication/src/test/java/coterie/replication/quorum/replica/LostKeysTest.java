@@ -265,6 +265,19 @@ class LostKeysTest {
         assertThat(tracker.unrepairedCount()).isZero();
     }
 
+    /** Every new cluster migrates, and a refused comparison would delay its start by seconds. */
+    @Test
+    void onlyAShardWithRecordsWaitsForTheSearchAfterAMigration() {
+        CorruptRecords empty = new LoneShard(3).fixture.n1().corruptRecords();
+        n1.store(KEY, siblingsWithCounter(1));
+
+        empty.searchForOldLostKeys(List.of(partition));
+        tracker.searchForOldLostKeys(List.of(partition));
+
+        assertThat(empty.mayHideLostKeys(partition)).isFalse();
+        assertThat(tracker.mayHideLostKeys(partition)).isTrue();
+    }
+
     @Test
     void lostKeyOfAnOldReleaseHoldsUpItsPartitionUntilItIsConverted() {
         Key old = n1.keyWhere(key -> !n1.partitionOf(key).equals(partition));
