@@ -110,8 +110,7 @@ export function callersCard(earlier, usage) {
     rows.some((row) => row.space === "other") &&
       note("Other: rejected with 429 before the bucket was known, or rarely used."),
     rows.length < usage.rows.length && note(`${usage.rows.length - rows.length} quieter rows are not shown.`),
-    usage.notReporting.length > 0 &&
-      note(`Not reporting: ${usage.notReporting.toSorted(compareNames).join(", ")}.`),
+    usage.notReporting.length > 0 && note(`Not reporting: ${usage.notReporting.toSorted(compareNames).join(", ")}.`),
   );
 }
 
