@@ -135,12 +135,8 @@ class FailoverTest {
 
         assertThat(requests)
                 .containsExactly(
-                        "GET /v1/cluster/upgrade",
-                        "GET /v1/buckets/b",
                         "GET /v1/kv/b?limit=1000&prefix=a%2Bb",
-                        "GET /v1/node",
-                        "GET /v1/node",
-                        "POST /v1/locks/a%3Ab%2Fc");
+                        "GET /v1/node", "GET /v1/node", "POST /v1/locks/a%3Ab%2Fc");
     }
 
     @Test

@@ -62,7 +62,9 @@ class NameResolutionTest {
     @Test
     void aNodeRespondsWhileItsResolverHangs() throws Exception {
         start();
-        ApiClient api = new ApiClient(node.nextLine().replace("ready ", ""));
+        ApiClient api = new ApiClient("http://127.0.0.1:" + ports.get(0));
+        // Without its peer, the new cluster never becomes ready.
+        Await.until("the node serves HTTP", () -> node.stderr().contains("Not ready"));
         Path pipe = directory.resolve("pipe");
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
         Path hosts = Files.move(pipe, directory.resolve("hosts"), ATOMIC_MOVE);
