@@ -1,7 +1,6 @@
 package coterie.cli.node;
 
 import static coterie.cli.testkit.PartitionableCluster.await;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ApiClient;
@@ -9,12 +8,10 @@ import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.ring.await.Await;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,17 +55,8 @@ class BootstrapCommandTest {
         bootstrap(config(1)).assertSuccess();
         assertThat(bootstrap(config(1)).err()).contains("already belongs to the node n1");
         try (NodeUnderTest restarted = serve(0)) {
-            // The only voter commits metadata before the other member has ever started.
-            String url = restarted.nextLine().substring("ready ".length());
-            Path metadata = directory.resolve("n0/coterie.agreement");
-            ApiClient api = new ApiClient(url);
-            Await.until(
-                    "the metadata has the node's address",
-                    () -> {
-                        api.request("PUT", "/v1/buckets/b", Map.of(), "{}".getBytes(ISO_8859_1));
-                        return Files.readString(metadata, ISO_8859_1)
-                                .contains(URI.create(url).getAuthority());
-                    });
+            // The only voter stores metadata before the other member has ever started.
+            Await.until("the node leads", () -> restarted.stderr().contains("leader is n0"));
             restarted.kill();
         }
 
@@ -101,7 +89,7 @@ class BootstrapCommandTest {
         bootstrap(config(0)).assertSuccess();
         bootstrap(config(1)).assertSuccess();
         try (NodeUnderTest first = serve(0)) {
-            ApiClient api = new ApiClient(first.nextLine().substring("ready ".length()));
+            Await.until("the first node leads", () -> first.stderr().contains("leader is n0"));
             try (NodeUnderTest joiner =
                     NodeUnderTest.start(
                             directory,
@@ -109,9 +97,12 @@ class BootstrapCommandTest {
                             "--config=" + config(2),
                             "--standby",
                             "--join=127.0.0.1:" + ports.getFirst())) {
-                assertThat(joiner.nextLine()).startsWith("ready ");
-
+                Await.until(
+                        "the joining node waits",
+                        () -> joiner.stderr().contains("cannot join yet"));
                 try (NodeUnderTest _ = serve(1)) {
+                    assertThat(joiner.nextLine()).startsWith("ready ");
+                    ApiClient api = new ApiClient(first.nextLine().substring("ready ".length()));
                     await(
                             "the cluster has the latest version",
                             () -> api.getJson("/v1/cluster/upgrade").path("final").asBoolean());
