@@ -193,13 +193,30 @@ public final class Json {
      */
     public static boolean isValidJson(String text) {
         try (JsonParser parser = FACTORY.createParser(text)) {
-            if (parser.nextToken() == null) {
-                return false;
-            }
-            parser.skipChildren();
-            return parser.nextToken() == null;
+            return isOneValue(parser);
         } catch (IOException e) {
             return false;
         }
+    }
+
+    /** Like {@link #isValidJson}, but faster, for text whose bytes are all ASCII. */
+    public static boolean isValidAsciiJson(byte[] text) {
+        // The parser would take such a start for UTF-16 or UTF-32.
+        if (text.length > 1 && (text[0] == 0 || text[1] == 0)) {
+            return false;
+        }
+        try (JsonParser parser = FACTORY.createParser(text)) {
+            return isOneValue(parser);
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static boolean isOneValue(JsonParser parser) throws IOException {
+        if (parser.nextToken() == null) {
+            return false;
+        }
+        parser.skipChildren();
+        return parser.nextToken() == null;
     }
 }

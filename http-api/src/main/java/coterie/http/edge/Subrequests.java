@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 public final class Subrequests<R extends Subrequests.Result> {
 
     /** The maximum number of requests that are in flight or wait for delivery. */
-    public static final int MAX_OUTSTANDING_REQUESTS = 64;
+    public static final int MAX_OUTSTANDING_REQUESTS = 128;
+
+    /** The limit is lower for reads, because their results can be large. */
+    public static final int MAX_OUTSTANDING_READS = 64;
 
     /** The properties of a result that metrics and limits need. */
     public interface Result {
@@ -99,6 +102,7 @@ public final class Subrequests<R extends Subrequests.Result> {
     private final Queue<Slot> startable = new ArrayDeque<>();
     private final Map<Key, Slot> lastSlotByKey = new HashMap<>();
     private int runningCount;
+    private int readCount;
     private boolean hasEnded;
 
     /**
@@ -144,11 +148,14 @@ public final class Subrequests<R extends Subrequests.Result> {
             }
             Subrequest<R> delivered = window.remove().request;
             release(result);
-            Problem denial =
-                    delivered.operation() == ApiOperation.GET ? exchange.recheckAccess() : null;
+            boolean isRead = delivered.operation() == ApiOperation.GET;
+            readCount -= isRead ? 1 : 0;
+            Problem denial = isRead ? exchange.recheckAccess() : null;
             sink.accept(denial == null ? result : delivered.failureResult(denial));
         }
-        while (window.size() < MAX_OUTSTANDING_REQUESTS && requests.hasNext()) {
+        while (window.size() < MAX_OUTSTANDING_REQUESTS
+                && readCount < MAX_OUTSTANDING_READS
+                && requests.hasNext()) {
             enqueue(new Slot(requests.next()));
         }
         // One subrequest runs on the HTTP request's own quota, so at the limit a batch slows down
@@ -166,6 +173,7 @@ public final class Subrequests<R extends Subrequests.Result> {
 
     private void enqueue(Slot slot) {
         window.add(slot);
+        readCount += slot.request.operation() == ApiOperation.GET ? 1 : 0;
         Key key = slot.request.key();
         Slot previous = key == null ? null : lastSlotByKey.put(key, slot);
         if (previous == null) {

@@ -15,6 +15,7 @@ import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
@@ -250,13 +251,13 @@ public final class ObjectDocument {
         writeExpiry(content, json);
         MediaType type = MediaType.of(content.contentType());
         byte[] bytes = content.bytes();
-        if (type.isJson() && (!isOneLine || canEmbedInOneLine(bytes))) {
-            String text = decode(bytes, StandardCharsets.UTF_8);
-            if (text != null && Json.isValidJson(text)) {
-                json.writeFieldName("json");
-                json.writeRawValue(text);
-                return;
-            }
+        if (type.isJson() && (!isOneLine || canEmbedInOneLine(bytes)) && isValidJson(bytes)) {
+            json.writeFieldName("json");
+            // The generator takes raw values only as text, which it would have to encode again.
+            json.writeRawValue("");
+            json.flush();
+            ((OutputStream) json.getOutputTarget()).write(bytes);
+            return;
         }
         Charset charset = type.charset();
         boolean isText = type.isText() && !isFullOfControlCharacters(bytes, charset);
@@ -275,6 +276,14 @@ public final class ObjectDocument {
             json.writeFieldName("base64");
             json.writeRawUTF8String(encoded, 0, encoded.length);
         }
+    }
+
+    private static boolean isValidJson(byte[] bytes) {
+        if (isAscii(bytes)) {
+            return Json.isValidAsciiJson(bytes);
+        }
+        String text = decode(bytes, StandardCharsets.UTF_8);
+        return text != null && Json.isValidJson(text);
     }
 
     /** JSON needs six bytes for each, so a large document of such values would exhaust the heap. */

@@ -50,6 +50,9 @@ public final class Round {
     /** Null until it is computed after a change. */
     private @Nullable QuorumProgress knownProgress;
 
+    /** Null until it is computed after a change. */
+    private @Nullable List<ReplicaSet> knownUncoveredSets;
+
     /**
      * @param replicaSets one set for each ring and each value of N; the request needs a quorum in
      *     all of them
@@ -122,6 +125,7 @@ public final class Round {
         }
         reports[count] = new ReplicaReport(target, state);
         knownProgress = null;
+        knownUncoveredSets = null;
     }
 
     /** Records the state of a node that was already contacted. */
@@ -146,6 +150,7 @@ public final class Round {
             }
         }
         knownProgress = null;
+        knownUncoveredSets = null;
     }
 
     /**
@@ -471,9 +476,11 @@ public final class Round {
         if (expectedSets.isEmpty()) {
             return expectedSets;
         }
-        List<ReplicaSet> uncovered = new ArrayList<>(expectedSets);
-        uncovered.removeIf(set -> set.isCoveredBy(this::stateOf));
-        return uncovered;
+        if (knownUncoveredSets == null) {
+            knownUncoveredSets = new ArrayList<>(expectedSets);
+            knownUncoveredSets.removeIf(set -> set.isCoveredBy(this::stateOf));
+        }
+        return knownUncoveredSets;
     }
 
     /**

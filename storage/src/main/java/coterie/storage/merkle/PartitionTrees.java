@@ -95,11 +95,21 @@ final class PartitionTrees {
         }
         TreeContribution before =
                 wasKnownCorrupt ? TreeContribution.ofCorrupt(key) : change.before();
+        TreeContribution after = change.after();
+        if (before != null && after != null && before.replicaCount() == after.replicaCount()) {
+            // Subtracting first would free the nodes of a sparse tree, only to allocate them again.
+            add(
+                    leaf,
+                    new TreeContribution(
+                            after.replicaCount(), after.digest().minus(before.digest())),
+                    false);
+            return;
+        }
         if (before != null) {
             add(leaf, before, true);
         }
-        if (change.after() != null) {
-            add(leaf, change.after(), false);
+        if (after != null) {
+            add(leaf, after, false);
         }
     }
 
