@@ -11,6 +11,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.output.StandardOutput;
+import coterie.client.BlockingCoterie;
 import coterie.http.edge.Json;
 import coterie.http.keys.EmbeddedValue;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -106,13 +108,9 @@ public final class KeyPages {
             Map<String, String> headers,
             @Nullable String startAfter,
             Consumer<List<String>> onPage) {
-        String after = startAfter;
-        do {
-            StringBuilder target = new StringBuilder(firstPageTarget(space));
-            if (after != null) {
-                target.append("&after=").append(KeyParameters.percentEncode(after));
-            }
-            JsonNode document = client.request("GET", target.toString(), headers, null).json();
+        CompletableFuture<JsonNode> page = requestPage(client, space, headers, startAfter);
+        while (page != null) {
+            JsonNode document = BlockingCoterie.await(page);
             if (!document.path("keys").isArray()) {
                 throw ProblemException.badResponse("the response is not a list of keys", null);
             }
@@ -121,9 +119,26 @@ public final class KeyPages {
             warning.check(document);
             isPartial |= document.path("partial").asBoolean();
             mayLackKeys |= document.path("partial").asBoolean() && document.has("missingReplicas");
+            // The nodes list the next page while the caller works on this one.
+            page =
+                    document.hasNonNull("next")
+                            ? requestPage(client, space, headers, document.get("next").asText())
+                            : null;
             onPage.accept(keys);
-            after = document.hasNonNull("next") ? document.get("next").asText() : null;
-        } while (after != null);
+        }
+    }
+
+    private CompletableFuture<JsonNode> requestPage(
+            ApiClient client,
+            KeySpacePath space,
+            Map<String, String> headers,
+            @Nullable String after) {
+        String target =
+                firstPageTarget(space)
+                        + (after == null ? "" : "&after=" + KeyParameters.percentEncode(after));
+        return CompletableFuture.supplyAsync(
+                () -> client.request("GET", target, headers, null).json(),
+                Thread::startVirtualThread);
     }
 
     /** The path and query of the first page. */

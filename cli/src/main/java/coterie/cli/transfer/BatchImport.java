@@ -23,7 +23,7 @@ import java.util.concurrent.Semaphore;
  */
 final class BatchImport {
 
-    /** Each batch has up to 64 requests in flight at its node. */
+    /** Each batch has up to 128 requests in flight at its node. */
     private static final int MAX_CONCURRENT = 4;
 
     /** Notified of each line that needs no further request. */
