@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
             "'memory' saturates three nodes. 'keys' gives one node more data than page cache, and"
                     + " does the same for Cassandra if it is installed. 'sick' counts failed and"
                     + " slow requests while one node of four is sick, and needs Linux 5.19"
-                    + " and gcc.",
+                    + " and gcc. 'clients' measures the CPU time of the three client libraries.",
             "Percentiles are those of successful requests, and count from when a request was due."
                     + " 'server µs' is the CPU time of all nodes per request, and 'client µs' that of"
                     + " the load generator, which shares the machine."
@@ -35,6 +35,7 @@ public final class EndToEndCommand extends BenchmarkCommand {
 
     /** The experiments that can be selected. */
     enum Experiment {
+        clients,
         keys,
         memory,
         sick
@@ -44,7 +45,7 @@ public final class EndToEndCommand extends BenchmarkCommand {
             names = "--only",
             split = ",",
             paramLabel = "PART",
-            description = "${COMPLETION-CANDIDATES}. Default: all but sick.")
+            description = "${COMPLETION-CANDIDATES}. Default: keys and memory.")
     private List<Experiment> only = List.of();
 
     @Option(
@@ -88,6 +89,9 @@ public final class EndToEndCommand extends BenchmarkCommand {
         List<ExperimentResult> sections = new ArrayList<>();
         if (only.contains(Experiment.sick)) {
             sections.add(sickNode.createExperiment(testbed).measure());
+        }
+        if (only.contains(Experiment.clients)) {
+            sections.add(new ClientsExperiment(testbed).measure());
         }
         if (!baseline.isEmpty()) {
             sections.add(new BaselineExperiment(testbed, baseline).measure());

@@ -11,9 +11,15 @@ import java.time.Duration;
  * @param jitWarmup how long a cluster is under load before its first run, to warm up the JIT
  *     compiler
  * @param keys the number of keys in a bucket
+ * @param start how long a new cluster is measured
  */
 record ExperimentSize(
-        int runs, Duration warmup, Duration runDuration, Duration jitWarmup, int keys) {
+        int runs,
+        Duration warmup,
+        Duration runDuration,
+        Duration jitWarmup,
+        int keys,
+        Duration start) {
 
     static final ExperimentSize FULL =
             new ExperimentSize(
@@ -21,7 +27,8 @@ record ExperimentSize(
                     Duration.ofMillis(1_500),
                     Duration.ofSeconds(4),
                     Duration.ofSeconds(40),
-                    100_000);
+                    100_000,
+                    Duration.ofMinutes(1));
 
     static final ExperimentSize SHORT =
             new ExperimentSize(
@@ -29,14 +36,20 @@ record ExperimentSize(
                     Duration.ofMillis(300),
                     Duration.ofMillis(700),
                     Duration.ofSeconds(12),
-                    20_000);
+                    20_000,
+                    Duration.ofMinutes(1));
 
     /** A minimal size for smoke tests. */
     static final ExperimentSize TINY =
             new ExperimentSize(
-                    1, Duration.ZERO, Duration.ofMillis(200), Duration.ofMillis(100), 100);
+                    1,
+                    Duration.ZERO,
+                    Duration.ofMillis(200),
+                    Duration.ofMillis(100),
+                    100,
+                    Duration.ofSeconds(1));
 
     ExperimentSize withRuns(int newRuns, Duration newRunDuration) {
-        return new ExperimentSize(newRuns, warmup, newRunDuration, jitWarmup, keys);
+        return new ExperimentSize(newRuns, warmup, newRunDuration, jitWarmup, keys, start);
     }
 }

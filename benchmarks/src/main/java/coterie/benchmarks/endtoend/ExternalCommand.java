@@ -10,15 +10,18 @@ final class ExternalCommand {
     private ExternalCommand() {}
 
     /**
-     * @throws IOException with the program's output, if it fails
+     * Returns the program's output.
+     *
+     * @throws IOException with that output, if the program fails
      */
-    static void run(List<String> command) throws IOException, InterruptedException {
+    static String run(List<String> command) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         try {
             String output = new String(process.getInputStream().readAllBytes(), UTF_8);
             if (process.waitFor() != 0) {
                 throw new IOException(String.join(" ", command) + ": " + output);
             }
+            return output;
         } finally {
             process.destroyForcibly();
         }

@@ -40,7 +40,8 @@ final class StoreComparison {
         writes,
         mixed,
         reads,
-        rate
+        rate,
+        start
     }
 
     /** Loads the keys into each store, and warms it up. */

@@ -103,7 +103,19 @@ public final class StoreComparisonCommand extends BenchmarkCommand {
                     return 1;
                 }
             }
-            ExperimentReport report = new ExperimentReport(measure(testbed, otherStores));
+            List<ExperimentResult> sections = new ArrayList<>(measure(testbed, otherStores));
+            if (parts.contains(StoreComparison.Part.start)) {
+                runningClusters.forEach(ProcessCluster::close);
+                runningClusters.clear();
+                sections.add(
+                        new FirstMinuteExperiment(testbed)
+                                .measure(
+                                        selectedStores().stream()
+                                                .filter(store ->
+                                                        otherStores.containsKey(store.name()))
+                                                .toList()));
+            }
+            ExperimentReport report = new ExperimentReport(sections);
             tables.write(
                     "peers",
                     out -> {

@@ -33,6 +33,20 @@ class EndToEndCommandTest {
     @Test
     @Tag("long")
     @Tag("tools")
+    void aClientIsComparedWithBareRequests() {
+        String launcher = String.join(",", ClassPathLauncher.command());
+
+        int status = command.run("--launcher=" + launcher, "--tiny", "--only=clients");
+
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .containsPattern("Java, get: \\d+ µs; ÷ bare: ")
+                .contains("- Python", "- TypeScript");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("tools")
     void dataBeyondMemoryIsMeasured() {
         String launcher = String.join(",", ClassPathLauncher.command());
         int status = command.run("--launcher=" + launcher, "--tiny", "--only=keys");

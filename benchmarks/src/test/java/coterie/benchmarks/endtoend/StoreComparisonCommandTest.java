@@ -44,6 +44,8 @@ class StoreComparisonCommandTest {
                         "Coterie, p99.9 of all requests: ",
                         "| Coterie, default settings | ",
                         "| Coterie, overwrites | ",
+                        "Coterie loads ",
+                        "| Coterie, from ",
                         "| Coterie, strong keys | ")
                 .containsAnyOf("times etcd", "etcd: not installed");
         assertThat(Files.readAllLines(directory.resolve("peers.csv")))
