@@ -18,13 +18,13 @@ record() {
 mkdir "$work" 2>/dev/null || fail "prepare needs permission to write to $caches"
 trap 'rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
-inform 'running a temporary cluster to create the AOT caches; this takes about 20 seconds'
+inform 'running a temporary cluster to create the AOT caches; this takes about a minute'
 : >"$log"
 cd "$work"
 mkfifo ready
 {
     if read -r _ urls; then
-        record client prepare --train $urls >/dev/null </dev/null && : >trained
+        record client prepare --train-seconds 35 --train $urls >/dev/null </dev/null && : >trained
         echo quit
     fi
     cat >>"$log"

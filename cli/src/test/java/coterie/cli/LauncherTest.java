@@ -12,6 +12,7 @@ import coterie.config.Settings;
 import coterie.ring.ports.TestPorts;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;
+import coterie.storage.memory.HeapCost;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -114,9 +115,8 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1g, 512, 512", "4g, 1024, 1024", "64g, 8192, 4096", "1024g, 32768, 16384"})
-    void nodeHeapScalesWithMachineMemory(String memory, long heapMib, long softMib)
-            throws Exception {
+    @CsvSource({"1g, 512", "4g, 1024", "64g, 8192", "1024g, 31744"})
+    void nodeHeapScalesWithMachineMemory(String memory, long heapMib) throws Exception {
         CliResult result =
                 shell(
                         SCRIPT,
@@ -125,7 +125,8 @@ class LauncherTest {
 
         assertThat(result.out())
                 .containsPattern(" MaxHeapSize += " + (heapMib << 20) + " ")
-                .containsPattern(" SoftMaxHeapSize += " + (softMib << 20) + " ");
+                .containsPattern(" UseCompressedOops += true")
+                .containsPattern(" G1HeapRegionSize += " + HeapCost.REGION_BYTES + " ");
     }
 
     @ParameterizedTest
@@ -135,7 +136,7 @@ class LauncherTest {
         Map<String, String> environment = new HashMap<>(environmentWith(""));
         environment.put(
                 variable,
-                "-XX:MaxRAM=8g -XX:MaxRAMPercentage=25 -XX:+UseG1GC -XX:FreqInlineSize=99"
+                "-XX:MaxRAM=8g -XX:MaxRAMPercentage=25 -XX:+UseParallelGC -XX:FreqInlineSize=99"
                         + " -XX:+EliminateAllocations -XX:+PrintFlagsFinal");
         environment.merge("COTERIE_JAVA_OPTS", " -version", String::concat);
 
@@ -143,7 +144,7 @@ class LauncherTest {
 
         assertThat(result.assertSuccess())
                 .containsPattern(" MaxHeapSize += " + (2L << 30) + " ")
-                .containsPattern(" UseG1GC += true")
+                .containsPattern(" UseParallelGC += true")
                 .containsPattern(" FreqInlineSize += 99 ")
                 .containsPattern(" EliminateAllocations += true");
     }
@@ -152,6 +153,7 @@ class LauncherTest {
     @CsvSource({
         "backup-all, -Xmx48m, MaxHeapSize += 50331648",
         "status, -XX:+UseZGC, UseZGC += true",
+        "serve, -XX:+UseZGC, UseZGC += true",
         "bench, -XX:+UseSerialGC, UseSerialGC += true",
         "dev, -Xss2m, ThreadStackSize += 2048"
     })

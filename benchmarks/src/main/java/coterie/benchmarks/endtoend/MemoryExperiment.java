@@ -62,7 +62,7 @@ final class MemoryExperiment {
             return "not measured, because this system has no /proc";
         }
         return format(
-                "%d MiB, of which heap %d, other process memory %d, and mapped files %d",
-                memory.totalMiB(), memory.sharedMiB(), memory.anonymousMiB(), memory.fileMiB());
+                "%d MiB, of which process memory %d, and mapped files %d",
+                memory.totalMiB(), memory.anonymousMiB(), memory.fileMiB());
     }
 }

@@ -8,24 +8,23 @@ import java.util.List;
 /**
  * The resident memory of a process, as Linux reports it.
  *
- * @param sharedMiB shared memory, in which ZGC keeps the heap
+ * @param anonymousMiB the heap and other memory of the process
  * @param fileMiB mapped files, which the kernel can evict
  */
-record ResidentMemory(long sharedMiB, long anonymousMiB, long fileMiB) {
+record ResidentMemory(long anonymousMiB, long fileMiB) {
 
     /** Returns zeros if the process has exited, or the system has no {@code /proc}. */
     static ResidentMemory of(long pid) {
         try {
             List<String> status = Files.readAllLines(Path.of("/proc/" + pid + "/status"));
-            return new ResidentMemory(
-                    mib(status, "RssShmem:"), mib(status, "RssAnon:"), mib(status, "RssFile:"));
+            return new ResidentMemory(mib(status, "RssAnon:"), mib(status, "RssFile:"));
         } catch (IOException _) {
-            return new ResidentMemory(0, 0, 0);
+            return new ResidentMemory(0, 0);
         }
     }
 
     long totalMiB() {
-        return sharedMiB + anonymousMiB + fileMiB;
+        return anonymousMiB + fileMiB;
     }
 
     private static long mib(List<String> status, String field) {

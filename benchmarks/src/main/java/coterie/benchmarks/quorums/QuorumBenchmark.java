@@ -49,7 +49,7 @@ import org.openjdk.jmh.infra.ThreadParams;
             ForkFlags.UNSAFE,
             ForkFlags.NO_BASE64_INTRINSICS
         },
-        jvmArgs = {"-XX:+UseZGC", "-Xmx1g"})
+        jvmArgs = {"-XX:+UseG1GC", "-Xmx1g"})
 public class QuorumBenchmark {
 
     static final String DEFAULT_RATE = "600";

@@ -1,10 +1,10 @@
 package coterie.cli.node;
 
-import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.Subcommand;
+import coterie.client.Coterie;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.function.ToIntFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,14 +17,15 @@ import picocli.CommandLine.Option;
         name = "prepare",
         description = {
             "Creates AOT caches, with which commands and nodes start faster.",
-            "It runs a temporary cluster on 127.0.0.1 for about 20 seconds. The caches are stored"
+            "It runs a temporary cluster on 127.0.0.1 for about a minute. The caches are stored"
                     + " beside the jars and fit only the current JDK, so repeat it after a JDK upgrade."
         },
         footer = "coterie prepare",
         mixinStandardHelpOptions = true)
 public final class PrepareCommand implements Subcommand {
 
-    private static final int ROUNDS = 100;
+    @Option(names = "--train-seconds", hidden = true, description = "the duration of the load")
+    private int seconds = 1;
 
     @Option(
             names = "--train",
@@ -43,7 +44,7 @@ public final class PrepareCommand implements Subcommand {
     }
 
     @Override
-    public Integer call() {
+    public Integer call() throws InterruptedException {
         if (urls.isEmpty()) {
             throw new ProblemException(
                     "failed: prepare needs the launcher 'coterie' and the jars beside it");
@@ -55,14 +56,10 @@ public final class PrepareCommand implements Subcommand {
                 return status;
             }
         }
-        List<ApiClient> nodes = urls.stream().map(ApiClient::new).toList();
-        for (int round = 0; round < ROUNDS; round++) {
-            ApiClient node = nodes.get(round % nodes.size());
-            for (String path :
-                    List.of("/v1/kv/training/" + round, "/v1/strong/training/" + round)) {
-                node.request("PUT", path, Map.of(), new byte[1024]);
-                node.get(path);
-            }
+        // Without direct routing, the nodes also forward requests.
+        try (Coterie coterie =
+                Coterie.builder(urls.toArray(String[]::new)).directRouting(false).build()) {
+            TrainingLoad.run(coterie.blocking(), Duration.ofSeconds(seconds));
         }
         return 0;
     }

@@ -41,7 +41,7 @@ public final class ServeCommand implements Subcommand {
         Configuration configuration = node.configuration();
         Logging.apply(configuration.settings().telemetry());
         AtomicReference<@Nullable Supervisor> running = new AtomicReference<>();
-        SoftHeapLimit.followUsage();
+
         NodeRuntime.ShutdownHook shutdown =
                 new NodeRuntime.ShutdownHook(() -> {
                     Supervisor supervisor = running.get();

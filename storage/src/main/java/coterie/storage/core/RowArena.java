@@ -26,10 +26,9 @@ final class RowArena {
     static final long NONE = 0;
 
     /**
-     * ZGC does not move objects above 4 MiB, and allocates them in multiples of 2 MiB. This size
-     * plus the array header fits in 6 MiB.
+     * A chunk of this size fills one region of the heap, so the garbage collector never copies it.
      */
-    static final int MAX_CHUNK_BYTES = (6 << 20) - RowArena.HEADER_MARGIN_BYTES;
+    static final int MAX_CHUNK_BYTES = HeapCost.REGION_BYTES - RowArena.HEADER_MARGIN_BYTES;
 
     private static final int HEADER_MARGIN_BYTES = 64;
 

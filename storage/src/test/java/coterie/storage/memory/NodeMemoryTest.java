@@ -56,16 +56,8 @@ class NodeMemoryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "230, 524272, 524272",
-        "230, 524273, 2097152",
-        "256, 1048560, 1048560",
-        "256, 1048576, 2097152",
-        "512, 1048576, 1048576",
-        "512, 2097152, 4194304",
-        "32768, 4194304, 6291456"
-    })
-    void largeArrayCostsWholePages(long heapMiB, long length, long cost) {
-        assertThat(HeapCost.ofArray(length, HeapCost.maxExactBytes(heapMiB * MIB))).isEqualTo(cost);
+    @CsvSource({"2097136, 2097136", "2097137, 4194304", "4194288, 4194304", "4194304, 8388608"})
+    void largeArrayCostsWholeRegions(long length, long cost) {
+        assertThat(HeapCost.ofArray(length)).isEqualTo(cost);
     }
 }

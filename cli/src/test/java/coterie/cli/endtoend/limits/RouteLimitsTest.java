@@ -9,6 +9,7 @@ import coterie.cli.endtoend.limits.LargestRequests.Case;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.http.ApiServer;
 import coterie.http.edge.RouterBuilder;
+import coterie.storage.memory.HeapCost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +74,8 @@ class RouteLimitsTest {
             cluster.bypassProxies();
             cluster.setJavaOptions(
                     "-XX:-UseSerialGC",
-                    "-XX:+UseZGC",
+                    "-XX:+UseG1GC",
+                    "-XX:G1HeapRegionSize=" + HeapCost.REGION_BYTES,
                     "-XX:-UseTransparentHugePages",
                     "-Xss512k",
                     "-Xmx" + MEMORY_MIB / 2 + "m",
@@ -183,7 +185,7 @@ class RouteLimitsTest {
                 .isBetween(200, 399);
     }
 
-    /** Without the mapped files, which the kernel can evict. ZGC's heap is shared memory. */
+    /** Without the mapped files, which the kernel can evict. */
     private static List<Long> residentMiB(PartitionableCluster cluster) throws IOException {
         List<Long> sizes = new ArrayList<>();
         for (int node = 0; node < NODES; node++) {
@@ -191,9 +193,7 @@ class RouteLimitsTest {
             assertThat(status).as("n%d is alive", node + 1).exists();
             sizes.add(
                     Files.readAllLines(status).stream()
-                                    .filter(line ->
-                                            line.startsWith("RssAnon")
-                                                    || line.startsWith("RssShmem"))
+                                    .filter(line -> line.startsWith("RssAnon"))
                                     .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
                                     .sum()
                             >> 10);
