@@ -23,10 +23,12 @@ import org.jspecify.annotations.Nullable;
 public final class Subrequests<R extends Subrequests.Result> {
 
     /** The maximum number of requests that are in flight or wait for delivery. */
-    public static final int MAX_OUTSTANDING_REQUESTS = 128;
+    public static final int MAX_OUTSTANDING_REQUESTS = 64;
 
-    /** The limit is lower for reads, because their results can be large. */
-    public static final int MAX_OUTSTANDING_READS = 64;
+    /**
+     * The maximum while all of them are puts, whose results are small. More of them share a sync.
+     */
+    public static final int MAX_OUTSTANDING_PUTS = 128;
 
     /** The properties of a result that metrics and limits need. */
     public interface Result {
@@ -102,7 +104,7 @@ public final class Subrequests<R extends Subrequests.Result> {
     private final Queue<Slot> startable = new ArrayDeque<>();
     private final Map<Key, Slot> lastSlotByKey = new HashMap<>();
     private int runningCount;
-    private int readCount;
+    private int outstandingPuts;
     private boolean hasEnded;
 
     /**
@@ -148,14 +150,12 @@ public final class Subrequests<R extends Subrequests.Result> {
             }
             Subrequest<R> delivered = window.remove().request;
             release(result);
-            boolean isRead = delivered.operation() == ApiOperation.GET;
-            readCount -= isRead ? 1 : 0;
-            Problem denial = isRead ? exchange.recheckAccess() : null;
+            outstandingPuts -= delivered.operation() == ApiOperation.PUT ? 1 : 0;
+            Problem denial =
+                    delivered.operation() == ApiOperation.GET ? exchange.recheckAccess() : null;
             sink.accept(denial == null ? result : delivered.failureResult(denial));
         }
-        while (window.size() < MAX_OUTSTANDING_REQUESTS
-                && readCount < MAX_OUTSTANDING_READS
-                && requests.hasNext()) {
+        while (window.size() < windowLimit() && requests.hasNext()) {
             enqueue(new Slot(requests.next()));
         }
         // One subrequest runs on the HTTP request's own quota, so at the limit a batch slows down
@@ -167,13 +167,17 @@ public final class Subrequests<R extends Subrequests.Result> {
         }
     }
 
+    private int windowLimit() {
+        return outstandingPuts == window.size() ? MAX_OUTSTANDING_PUTS : MAX_OUTSTANDING_REQUESTS;
+    }
+
     private boolean canDeliverResults() {
         return !exchange.isDone() && sink.isReady();
     }
 
     private void enqueue(Slot slot) {
         window.add(slot);
-        readCount += slot.request.operation() == ApiOperation.GET ? 1 : 0;
+        outstandingPuts += slot.request.operation() == ApiOperation.PUT ? 1 : 0;
         Key key = slot.request.key();
         Slot previous = key == null ? null : lastSlotByKey.put(key, slot);
         if (previous == null) {

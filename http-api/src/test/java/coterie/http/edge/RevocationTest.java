@@ -166,7 +166,7 @@ class RevocationTest {
 
     @Test
     void prefixDeleteStopsWhenTokenIsRevoked() throws InterruptedException {
-        int keyCount = Subrequests.MAX_OUTSTANDING_READS + 1;
+        int keyCount = Subrequests.MAX_OUTSTANDING_REQUESTS + 1;
         for (int i = 0; i < keyCount; i++) {
             api.store.storeLarge("b", "k" + i, 1);
         }
@@ -176,7 +176,7 @@ class RevocationTest {
                 "DELETE /v1/kv/b?all=true",
                 "Coterie-Timeout-Ms: 60000\r\n");
         List<Runnable> reads = new ArrayList<>();
-        while (reads.size() < Subrequests.MAX_OUTSTANDING_READS) {
+        while (reads.size() < Subrequests.MAX_OUTSTANDING_REQUESTS) {
             reads.add(api.store.heldResponses.take());
         }
         api.store.holdsResponses = false;
@@ -185,7 +185,7 @@ class RevocationTest {
         RawClient.Response response = client.receive();
         assertThat(response.status()).isEqualTo(401);
         assertThat(response.json().path("deleted").asInt())
-                .isEqualTo(Subrequests.MAX_OUTSTANDING_READS);
+                .isEqualTo(Subrequests.MAX_OUTSTANDING_REQUESTS);
     }
 
     @Test

@@ -494,14 +494,14 @@ class BatchRouteTest {
     void noRequestStartsAfterClientDisconnects() {
         api.store.holdsResponses = true;
         RawClient client = startBatch(api, lines(500, i -> op("put", "k" + i, ",'text':'v'")));
-        await(api, () -> api.store.heldResponses.size() >= Subrequests.MAX_OUTSTANDING_REQUESTS);
+        await(api, () -> api.store.heldResponses.size() >= Subrequests.MAX_OUTSTANDING_PUTS);
 
         client.reset();
         await(api, () -> api.registry.get("coterie.http.connections").gauge().value() <= 1);
         api.store.heldResponses.forEach(Runnable::run);
 
         awaitQuotaRelease(api);
-        assertThat(api.store.puts).hasSize(Subrequests.MAX_OUTSTANDING_REQUESTS);
+        assertThat(api.store.puts).hasSize(Subrequests.MAX_OUTSTANDING_PUTS);
     }
 
     @Test
