@@ -1,5 +1,6 @@
 package coterie.benchmarks.endtoend;
 
+import static coterie.benchmarks.harness.Formats.format;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.benchmarks.harness.PairedRatio;
@@ -90,7 +91,7 @@ final class ClientsExperiment {
             String language, String name, List<Double> rounds, Map<String, List<Double>> all) {
         double median = rounds.stream().sorted().toList().get(rounds.size() / 2);
         List<Double> bare = all.get("bare " + name);
-        return "%s, %s: %d µs".formatted(language, name, Math.round(median))
+        return format("%s, %s: %.0f µs", language, name, median)
                 + (bare == null
                         ? ""
                         : "; ÷ bare: " + PairedRatio.describe(rounds, bare, Double::doubleValue));
