@@ -39,23 +39,23 @@
     <properties>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
         <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-        <jdk.version.range>[25,)</jdk.version.range>
-        <jdk.release>25</jdk.release>
+        <maven.compiler.release>25</maven.compiler.release>
         <compiler.warnings.flag>-Werror</compiler.warnings.flag>
 
-        <archunit.version>1.5.0</archunit.version>
+        <archunit.version>1.5.1</archunit.version>
         <assertj.version>3.27.7</assertj.version>
-        <aws-sdk.version>2.59.7</aws-sdk.version>
-        <caffeine.version>3.2.4</caffeine.version>
+        <aws-sdk.version>2.61.10</aws-sdk.version>
+        <caffeine.version>3.3.1</caffeine.version>
         <commons-compress.version>1.28.0</commons-compress.version>
-        <!-- These two must agree with Commons Compress on Commons IO and Commons Lang. -->
-        <commons-io.version>2.20.0</commons-io.version>
-        <commons-text.version>1.14.0</commons-text.version>
-        <dynamodb-lock-client.version>1.4.0</dynamodb-lock-client.version>
-        <errorprone.version>2.50.0</errorprone.version>
-        <hash4j.version>0.31.0</hash4j.version>
+        <commons-io.version>2.22.0</commons-io.version>
+        <commons-lang.version>3.22.0</commons-lang.version>
+        <commons-text.version>1.15.0</commons-text.version>
+        <dynamodb-enhanced.version>2.59.7</dynamodb-enhanced.version>
+        <dynamodb-lock-client.version>1.5.0</dynamodb-lock-client.version>
+        <errorprone.version>2.54.0</errorprone.version>
+        <hash4j.version>0.32.0</hash4j.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
-        <jackson.version>2.21.10</jackson.version>
+        <jackson.version>2.23.1</jackson.version>
         <!-- The version that lmdbjava uses, because its native library must match. -->
         <jffi.version>1.3.14</jffi.version>
         <jmh.version>1.37</jmh.version>
@@ -64,22 +64,22 @@
         <juniversalchardet.version>2.5.2</juniversalchardet.version>
         <junit.version>6.1.3</junit.version>
         <lmdbjava.version>0.9.3</lmdbjava.version>
-        <!-- 1.5.7-20 to 1.6.0-1 spend 0.4 s of CPU time on their first call, linking foreign functions. -->
-        <zstd.version>1.5.7-15</zstd.version>
+        <!-- 1.5.7-20 to 1.6.0-3 spend 0.4 s of CPU time on their first call, linking foreign functions. -->
+        <zstd.version>1.5.7-19</zstd.version>
         <logback.version>1.6.10</logback.version>
-        <micrometer.version>1.17.4</micrometer.version>
+        <micrometer.version>1.18.1</micrometer.version>
         <netty.version>4.2.22.Final</netty.version>
-        <nullaway.version>0.14.3</nullaway.version>
+        <nullaway.version>0.14.4</nullaway.version>
         <openapi-generator.version>7.27.0</openapi-generator.version>
         <opentelemetry.version>1.69.1</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>
         <pitest.version>1.30.2</pitest.version>
         <pitest-junit5.version>1.2.3</pitest-junit5.version>
-        <selenium.version>4.53.0</selenium.version>
-        <slf4j.version>2.0.17</slf4j.version>
-        <snakeyaml.version>2.5</snakeyaml.version>
+        <selenium.version>4.55.0</selenium.version>
+        <slf4j.version>2.0.20</slf4j.version>
+        <snakeyaml.version>2.7</snakeyaml.version>
         <spring-security.version>7.2.1</spring-security.version>
-        <vertx.version>5.2.3</vertx.version>
+        <vertx.version>5.2.4</vertx.version>
 
         <!-- The tiers of tests; CONTRIBUTING.md describes them. -->
         <excludedGroups>ci,long</excludedGroups>
@@ -220,7 +220,7 @@
                 <artifactId>vertx-core</artifactId>
                 <version>${vertx.version}</version>
                 <exclusions>
-                    <!-- Vert.x adds Jackson 3, which it does not need, only when Maven runs on a recent JDK. -->
+                    <!-- Vert.x works with either major version of Jackson, and the Java client needs Jackson 2. -->
                     <exclusion>
                         <groupId>tools.jackson.core</groupId>
                         <artifactId>*</artifactId>
@@ -258,6 +258,11 @@
                 <groupId>commons-io</groupId>
                 <artifactId>commons-io</artifactId>
                 <version>${commons-io.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>org.apache.commons</groupId>
+                <artifactId>commons-lang3</artifactId>
+                <version>${commons-lang.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.apache.commons</groupId>
@@ -305,7 +310,7 @@
                     </exclusion>
                 </exclusions>
             </dependency>
-            <!-- The version that jackson-dataformat-yaml asks for. Vert.x names an older one. -->
+            <!-- jackson-dataformat-yaml uses it, and Vert.x names a version that is too old for that. -->
             <dependency>
                 <groupId>org.yaml</groupId>
                 <artifactId>snakeyaml</artifactId>
@@ -425,7 +430,7 @@
                 <plugin>
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-site-plugin</artifactId>
-                    <version>3.21.0</version>
+                    <version>3.22.0</version>
                 </plugin>
                 <plugin>
                     <!-- Mutation testing. The profile "mutations" of a module has one execution for each area, with
@@ -460,7 +465,7 @@
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-enforcer-plugin</artifactId>
-                <version>3.7.0</version>
+                <version>3.8.0</version>
                 <executions>
                     <execution>
                         <id>enforce-build-rules</id>
@@ -470,12 +475,12 @@
                         <configuration>
                             <rules>
                                 <requireMavenVersion>
-                                    <version>[3.8.6,)</version>
-                                    <message>Coterie builds with Maven 3.8.6 or later.</message>
+                                    <version>[3.10,)</version>
+                                    <message>Coterie builds with Maven 3.10 or later.</message>
                                 </requireMavenVersion>
                                 <requireJavaVersion>
-                                    <version>[17,)</version>
-                                    <message>Maven itself needs Java 17 or later here; it finds JDK 25 by itself.</message>
+                                    <version>[25,)</version>
+                                    <message>Maven must run on JDK 25 or later. To find or install one, run: export JAVA_HOME=`./coterie --java-home`</message>
                                 </requireJavaVersion>
                                 <requireOS>
                                     <family>!windows</family>
@@ -500,27 +505,9 @@
             </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-toolchains-plugin</artifactId>
-                <version>3.3.0</version>
-                <executions>
-                    <execution>
-                        <!-- Maven names the execution when it fails, so its id is the message. -->
-                        <id>JDK 25 or later is needed. To find or install one, run: export JAVA_HOME=`./coterie --java-home`</id>
-                        <goals>
-                            <goal>select-jdk-toolchain</goal>
-                        </goals>
-                        <configuration>
-                            <version>${jdk.version.range}</version>
-                        </configuration>
-                    </execution>
-                </executions>
-            </plugin>
-            <plugin>
-                <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-compiler-plugin</artifactId>
                 <version>3.16.0</version>
                 <configuration>
-                    <release>${jdk.release}</release>
                     <parameters>true</parameters>
                     <showWarnings>true</showWarnings>
                     <compilerArgs>
@@ -529,20 +516,13 @@
                              annotations whose classes are not published. -->
                         <arg>-Xlint:all,-processing,-path,-classfile</arg>
                         <arg>${compiler.warnings.flag}</arg>
-                        <!-- When Maven runs on an older JDK, it forks a javac for each compilation. That process
-                             exits before the optimizing JIT compiler pays off. -->
-                        <arg>-J-XX:TieredStopAtLevel=1</arg>
-                        <arg>-J-XX:+UseSerialGC</arg>
-                        <arg>-J-Xms512m</arg>
-                        <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
-                        <arg>-J-XX:+UseTransparentHugePages</arg>
                     </compilerArgs>
                 </configuration>
             </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-surefire-plugin</artifactId>
-                <version>3.6.1</version>
+                <version>3.7.0</version>
                 <configuration>
                     <!-- Only Linux has the flag for huge pages, which save a simulation about a seventh of its time. -->
                     <argLine>${jvm.access.flags} -ea -Xms1g -Xmx2g -XX:+UseParallelGC -XX:ReservedCodeCacheSize=240m
@@ -569,6 +549,24 @@
                             junit.jupiter.execution.parallel.config.fixed.parallelism = 3
                         </configurationParameters>
                     </properties>
+                </configuration>
+            </plugin>
+            <plugin>
+                <!-- The formatter: mvn spotless:apply -->
+                <groupId>com.diffplug.spotless</groupId>
+                <artifactId>spotless-maven-plugin</artifactId>
+                <version>3.12.0</version>
+                <configuration>
+                    <java>
+                        <googleJavaFormat>
+                            <version>${google-java-format.version}</version>
+                            <style>AOSP</style>
+                        </googleJavaFormat>
+                        <!-- Static imports, a blank line, then all others sorted. -->
+                        <importOrder>
+                            <order>\#,</order>
+                        </importOrder>
+                    </java>
                 </configuration>
             </plugin>
         </plugins>
@@ -637,7 +635,7 @@
             </properties>
         </profile>
         <profile>
-            <!-- Error Prone on all sources and NullAway on main sources: JAVA_HOME=<JDK 25> mvn test-compile -Plint
+            <!-- Error Prone on all sources and NullAway on main sources: mvn test-compile -Plint
                  They run in Maven's own JVM, for which .mvn/jvm.config opens the compiler's packages. -->
             <id>lint</id>
             <properties>
@@ -648,26 +646,6 @@
                 <!-- Classes that another build left up to date would not be checked. -->
                 <directory>${project.basedir}/target/lint</directory>
                 <plugins>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-enforcer-plugin</artifactId>
-                        <executions>
-                            <execution>
-                                <id>lint-needs-jdk-25</id>
-                                <goals>
-                                    <goal>enforce</goal>
-                                </goals>
-                                <configuration>
-                                    <rules>
-                                        <requireJavaVersion>
-                                            <version>${jdk.version.range}</version>
-                                            <message>-Plint needs Maven itself to run on JDK 25 or later: set JAVA_HOME.</message>
-                                        </requireJavaVersion>
-                                    </rules>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-compiler-plugin</artifactId>
@@ -748,34 +726,6 @@
                         <artifactId>maven-compiler-plugin</artifactId>
                         <configuration>
                             <compilerArgs combine.self="override"/>
-                        </configuration>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-        <profile>
-            <!-- The formatter runs in Maven's own JVM and needs a recent JDK: JAVA_HOME=<JDK 25> mvn spotless:apply -->
-            <id>format</id>
-            <activation>
-                <jdk>[21,)</jdk>
-            </activation>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>com.diffplug.spotless</groupId>
-                        <artifactId>spotless-maven-plugin</artifactId>
-                        <version>3.11.0</version>
-                        <configuration>
-                            <java>
-                                <googleJavaFormat>
-                                    <version>${google-java-format.version}</version>
-                                    <style>AOSP</style>
-                                </googleJavaFormat>
-                                <!-- Static imports, a blank line, then all others sorted. -->
-                                <importOrder>
-                                    <order>\#,</order>
-                                </importOrder>
-                            </java>
                         </configuration>
                     </plugin>
                 </plugins>

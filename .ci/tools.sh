@@ -12,16 +12,28 @@ install() {
     DEBIAN_FRONTEND=noninteractive apt-get -q -y install --no-install-recommends "$@"
 }
 
-command -v mvn >/dev/null || install maven
+install_from_conda_forge() {
+    command -v micromamba >/dev/null || {
+        echo "Install $*, or micromamba, with which this script installs them." >&2
+        exit 1
+    }
+    conda_forge=$(mktemp -d -p "$work")/env
+    micromamba create -q -y -p "$conda_forge" -c conda-forge "$@"
+    PATH=$conda_forge/bin:$PATH
+}
+
 # A test runs the manual's commands.
 command -v curl >/dev/null || install curl
 # A test of the LMDB engine compiles a small library that intercepts its sync calls.
 command -v gcc >/dev/null || install gcc libc6-dev
 # If Debian has no such package, the launcher says how to install a JDK.
 ./coterie --java-home >/dev/null 2>&1 || install openjdk-25-jdk-headless || true
-jdk=$(./coterie --java-home)
-# Maven searches fewer directories than the launcher.
-export JAVA25_HOME=$jdk
+JAVA_HOME=$(./coterie --java-home)
+export JAVA_HOME
+if [[ $(mvn -B --version 2>/dev/null) != *'Apache Maven 3.1'[0-9].* ]]; then
+    .ci/maven "$work/maven"
+    PATH=$work/maven/bin:$PATH
+fi
 # This part of the long tier has its other tools in the Debian systems that it creates.
 if [[ ${1:-} == hosts ]]; then
     command -v mmdebstrap >/dev/null && command -v ip >/dev/null && command -v pgrep >/dev/null ||
@@ -35,7 +47,10 @@ if [[ ${1:-} == porcupine ]]; then
 fi
 # The console is tested in a real browser; its types, format and accessibility are checked by tools from npm.
 command -v chromium >/dev/null && command -v chromedriver >/dev/null || install chromium chromium-driver fonts-dejavu-core
-command -v npm >/dev/null || install npm
+# Debian's Node.js is too old.
+if ! node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2>/dev/null; then
+    install_from_conda_forge 'nodejs>=26'
+fi
 # A test checks the Debian unit.
 command -v systemd-analyze >/dev/null || install systemd
 # A test restores a data directory with it.
@@ -75,48 +90,29 @@ if ! command -v nginx >/dev/null || ! command -v haproxy >/dev/null; then
     PATH=$PATH:$proxies/bin
 fi
 # Debian packages neither SeaweedFS, with which backups in S3 are tested, nor the linter of the workflows.
-if ! command -v weed >/dev/null || ! command -v actionlint >/dev/null; then
-    command -v micromamba >/dev/null || {
-        echo 'Install SeaweedFS (weed) and actionlint, or micromamba, with which this script installs them.' >&2
-        exit 1
-    }
-    conda_forge=$(mktemp -d -p "$work")/env
-    micromamba create -q -y -p "$conda_forge" -c conda-forge seaweedfs actionlint
-    PATH=$PATH:$conda_forge/bin
-fi
-# The clients are tested on the oldest runtimes that they support, and on the newest. Debian's Python is preferred as
+command -v weed >/dev/null && command -v actionlint >/dev/null || install_from_conda_forge seaweedfs actionlint
+# The Python client is tested on the oldest Python that it supports, and on the newest. Debian's Python is preferred as
 # the oldest, because its aiohttp is old too.
 if command -v micromamba >/dev/null; then
     runtimes=$(mktemp -d -p "$work")
     python_version=$(sed -n 's/^requires-python = ">=\(.*\)"/\1/p' clients/python/pyproject.toml)
-    node_version=$(sed -n 's/.*"node": ">=\(.*\)".*/\1/p' clients/typescript/package.json)
     oldest_python=/usr/bin/python3
-    oldest_node=$(command -v node)
     if [[ $("$oldest_python" --version) != "Python $python_version".* ]]; then
         micromamba create -q -y -p "$runtimes/python" -c conda-forge "python=$python_version" aiohttp anyio
         oldest_python=$runtimes/python/bin/python
     fi
-    if [[ $("$oldest_node" --version) != "v$node_version".* ]]; then
-        micromamba create -q -y -p "$runtimes/node" -c conda-forge "nodejs=$node_version"
-        oldest_node=$runtimes/node/bin/node
-    fi
-    micromamba create -q -y -p "$runtimes/newest" -c conda-forge python nodejs
+    micromamba create -q -y -p "$runtimes/newest" -c conda-forge python
     # In one step, the solver would prefer the newest aiohttp to the newest Python.
     micromamba install -q -y -p "$runtimes/newest" -c conda-forge aiohttp anyio pytest
     export TEST_PYTHONS=$oldest_python:$runtimes/newest/bin/python
-    export TEST_NODE_RUNTIMES=$oldest_node:$runtimes/newest/bin/node
-    echo "The newest runtimes are $("$runtimes/newest/bin/python" -V) and Node.js $("$runtimes/newest/bin/node" -v)."
+    echo "The newest Python is $("$runtimes/newest/bin/python" -V)."
 else
-    echo 'Without micromamba, the clients are tested only on the installed Python and Node.js.' >&2
+    echo 'Without micromamba, the Python client is tested only on the installed Python.' >&2
 fi
 # Only this part of the long tier needs these, and Kubernetes is large.
 if [[ ${1:-} == deployment ]]; then
     command -v lintian >/dev/null || install lintian
-    if ! command -v kube-apiserver >/dev/null; then
-        kubernetes=$(mktemp -d -p "$work")/env
-        micromamba create -q -y -p "$kubernetes" -c conda-forge kubernetes-server kubernetes-client etcd
-        PATH=$kubernetes/bin:$PATH
-    fi
+    command -v kube-apiserver >/dev/null || install_from_conda_forge kubernetes-server kubernetes-client etcd
 fi
 
 (cd .ci/console && npm ci --no-audit --no-fund)

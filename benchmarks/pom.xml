@@ -29,10 +29,10 @@
                 <scope>import</scope>
             </dependency>
             <dependency>
-                <!-- jetcd's version. Vert.x names an older one. -->
+                <!-- Vert.x names a version that is too old for jetcd. -->
                 <groupId>com.google.guava</groupId>
                 <artifactId>guava</artifactId>
-                <version>33.6.0-jre</version>
+                <version>33.8.0-jre</version>
             </dependency>
             <dependency>
                 <!-- The AWS SDK's version. Cassandra's driver names an older one. -->

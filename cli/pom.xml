@@ -20,6 +20,19 @@
         <generator.phase>none</generator.phase>
     </properties>
 
+    <dependencyManagement>
+        <dependencies>
+            <!-- The enhanced DynamoDB client and the lock client name other versions of the SDK's modules. -->
+            <dependency>
+                <groupId>software.amazon.awssdk</groupId>
+                <artifactId>bom</artifactId>
+                <version>${aws-sdk.version}</version>
+                <type>pom</type>
+                <scope>import</scope>
+            </dependency>
+        </dependencies>
+    </dependencyManagement>
+
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -206,7 +219,7 @@
                 <dependency>
                     <groupId>software.amazon.awssdk</groupId>
                     <artifactId>dynamodb-enhanced</artifactId>
-                    <version>${aws-sdk.version}</version>
+                    <version>${dynamodb-enhanced.version}</version>
                     <scope>test</scope>
                     <exclusions>
                         <exclusion>

@@ -13,9 +13,7 @@
     <description>The Java client: typed, asynchronous, and with no dependency but Jackson</description>
 
     <properties>
-        <!-- Applications need not run the nodes' Java. -->
-        <jdk.release>17</jdk.release>
-        <!-- Nor their Jackson. docs/java-client.md states this version. -->
+        <!-- Applications need not use the nodes' Jackson. docs/java-client.md states this version. -->
         <jackson.oldest.version>2.15.0</jackson.oldest.version>
     </properties>
 
@@ -58,7 +56,7 @@
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-source-plugin</artifactId>
-                <version>3.3.1</version>
+                <version>3.5.0</version>
                 <executions>
                     <execution>
                         <!-- With an explicit phase, the launcher's build does not download this plugin. -->
@@ -73,7 +71,7 @@
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-javadoc-plugin</artifactId>
-                <version>3.11.2</version>
+                <version>3.12.0</version>
                 <configuration>
                     <excludePackageNames>coterie.client.internal</excludePackageNames>
                     <doclint>all,-missing</doclint>

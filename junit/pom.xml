@@ -16,8 +16,6 @@
         <!-- This module's tests belong to the CI tier, even without its tag. -->
         <maven.test.skip>${default.tier}</maven.test.skip>
         <groups/>
-        <!-- Applications need not run the nodes' Java. -->
-        <jdk.release>17</jdk.release>
         <tests.concurrent>false</tests.concurrent>
     </properties>
 
@@ -33,7 +31,7 @@
             <scope>runtime</scope>
             <optional>true</optional>
         </dependency>
-        <!-- The application chooses the version. The tests here run on JUnit 6, and the sample's on JUnit 5. -->
+        <!-- The application chooses the version. SampleTest also tries JUnit 5. -->
         <dependency>
             <groupId>org.junit.jupiter</groupId>
             <artifactId>junit-jupiter-api</artifactId>
@@ -87,7 +85,7 @@
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-source-plugin</artifactId>
-                <version>3.3.1</version>
+                <version>3.5.0</version>
                 <executions>
                     <execution>
                         <phase>package</phase>
@@ -112,7 +110,6 @@
                             <systemPropertyVariables>
                                 <coterie.version>${project.version}</coterie.version>
                                 <build.maven>${maven.home}</build.maven>
-                                <build.java>${java.home}</build.java>
                                 <build.repository>${settings.localRepository}</build.repository>
                             </systemPropertyVariables>
                         </configuration>
@@ -130,7 +127,7 @@
                     <plugin>
                         <groupId>org.apache.maven.plugins</groupId>
                         <artifactId>maven-javadoc-plugin</artifactId>
-                        <version>3.11.2</version>
+                        <version>3.12.0</version>
                         <configuration>
                             <doclint>all,-missing</doclint>
                             <failOnWarnings>true</failOnWarnings>

@@ -81,7 +81,7 @@
             <plugin>
                 <groupId>org.codehaus.mojo</groupId>
                 <artifactId>license-maven-plugin</artifactId>
-                <version>2.7.1</version>
+                <version>2.11.0</version>
                 <executions>
                     <execution>
                         <phase>prepare-package</phase>
@@ -120,7 +120,7 @@
             <plugin>
                 <groupId>org.codehaus.mojo</groupId>
                 <artifactId>exec-maven-plugin</artifactId>
-                <version>3.6.4</version>
+                <version>3.8.1</version>
                 <executions>
                     <execution>
                         <!-- Debian requires a changelog with maximum compression. -->

@@ -50,7 +50,7 @@ jobs:
           java-version: 25
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       # .ci/run installs SeaweedFS with it.
       - uses: mamba-org/setup-micromamba@v3
         with:

@@ -30,6 +30,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+      - run: .ci/maven "$RUNNER_TEMP/maven" && echo "$RUNNER_TEMP/maven/bin" >>"$GITHUB_PATH"
       - name: Run the README's quick start
         timeout-minutes: 15
         run: |

@@ -26,9 +26,10 @@ jobs:
           java-version: 25
           # This JDK is bundled, and the runner's own copy may lack security fixes.
           check-latest: true
+      - run: .ci/maven "$RUNNER_TEMP/maven" && echo "$RUNNER_TEMP/maven/bin" >>"$GITHUB_PATH"
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
       - run: sudo apt-get -q update && sudo apt-get -q -y install python3-build python3-setuptools python3-wheel
       - run: packaging/release.sh "${GITHUB_REF_NAME#v}"
       - uses: actions/upload-artifact@v6

@@ -244,7 +244,7 @@ function splitLines(body: Uint8Array): Uint8Array[] {
   // A buffer searches much faster than a plain array.
   const buffer = Buffer.from(body.buffer, body.byteOffset, body.length);
   const lines = [];
-  for (let start = 0; start < body.length; ) {
+  for (let start = 0; start < body.length;) {
     const found = buffer.indexOf(NEWLINE, start);
     const end = found < 0 ? body.length : found;
     lines.push(body.subarray(start, end));

@@ -207,7 +207,7 @@ export abstract class Keys<T> {
 
   private async *pollFeed(scope: Scope, filter: string, since: string): AsyncGenerator<ChangePage<T>, never> {
     let cursor = nonEmpty("the cursor", since);
-    for (let waitMs = 0; ; ) {
+    for (let waitMs = 0; ;) {
       const target = `/v1/changes/${this.escapedName}?${filter}&wait=${waitMs}ms`;
       // A cursor can be too long for the request line.
       const request = { method: "GET", target, headers: { "last-event-id": cursor }, waitMs };
@@ -306,7 +306,7 @@ export abstract class Keys<T> {
   protected send(scope: Scope, write: Request, headers: HeaderFields, resend: Request["resend"]): Promise<Reply> {
     const { method, target, body, mayBeMissing } = write;
     const addsValue = !this.isStrong && body !== undefined;
-    // Spreading an object and then adding fields takes several microseconds in Node.js 20.
+    // Spreading an object and then adding fields is slower than Object.assign.
     return scope.send({
       method,
       target,

@@ -102,7 +102,7 @@ test("every result for a key, deleted or not, can be passed to put", async (cont
           ? (await client.snapshot([strong.key(key)]))[0]
           : (await client.batch().get(plain, key).send())[0].get(plain),
       async ({ key, value }) => {
-        for (const feed = bucket.changes("start", { prefix: key }); ; ) {
+        for (const feed = bucket.changes("start", { prefix: key }); ;) {
           const event = (await feed.next()).value.events.find((each) => each.value === value);
           if (event) return event;
         }

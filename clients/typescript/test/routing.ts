@@ -61,7 +61,7 @@ class Cluster {
   async ports(call: () => Promise<unknown>): Promise<string> {
     const start = this.nodes.requests.length;
     await call();
-    for (let count = -1; count < this.nodes.requests.length; ) {
+    for (let count = -1; count < this.nodes.requests.length;) {
       count = this.nodes.requests.length;
       await setImmediate();
     }

@@ -68,8 +68,7 @@ docker() {
 
 # The version in the Dockerfile's builder image.
 maven() {
-    mvn -q -B dependency:copy -Dartifact=org.apache.maven:apache-maven:3.9.11:tar.gz:bin -DoutputDirectory=maven
-    tar -xzf maven/*.tar.gz -C maven --strip-components=1
+    "$root/.ci/maven" maven
 }
 
 # arm64/java is a JAVA_HOME that runs Debian's Java for ARM64 in QEMU. Nothing is registered with the kernel.

@@ -136,11 +136,7 @@ final class HttpClients {
             }
             sharedPlaintextClient = null;
         }
-        try {
-            HttpClient.class.getMethod("shutdown").invoke(client);
-        } catch (ReflectiveOperationException beforeJava21) {
-            // Before Java 21, the connections close when the client is garbage collected.
-        }
+        client.shutdown();
     }
 
     /** Omits the JDK's message, because the value may be a secret. */

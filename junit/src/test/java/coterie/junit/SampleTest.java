@@ -33,16 +33,20 @@ class SampleTest {
                 .contains(">" + VERSION + "<");
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"5.14.4", "6.1.3"})
     @Tag("long")
     @Tag("tools")
-    void shoppingCartPassesItsTestsWithoutTheServersLibraries() throws Exception {
+    void shoppingCartPassesItsTestsWithoutTheServersLibraries(String junit) throws Exception {
+        Files.writeString(
+                Files.createDirectory(project.resolve(".mvn")).resolve("maven.config"),
+                "-Djunit.version=" + junit);
         build("shopping-cart", "test", "src");
 
         // The report includes the class path.
         assertThat(project.resolve("target/surefire-reports/TEST-shop.CartsTest.xml"))
                 .content(UTF_8)
-                .contains("tests=\"2\"", "skipped=\"0\"", "/junit-jupiter-api-5.")
+                .contains("tests=\"2\"", "skipped=\"0\"", "/junit-jupiter-api-" + junit)
                 .doesNotContain("/io/netty/", "/io/vertx/", "/org/slf4j/");
     }
 
@@ -118,9 +122,7 @@ class SampleTest {
                         .directory(project.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile());
-        // Maven's own JDK may be older than the one that the nodes need.
-        builder.environment().put("JAVA_HOME", System.getProperty("build.java"));
-        builder.environment().put("JAVA25_HOME", System.getProperty("java.home"));
+        builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment().merge("MAVEN_OPTS", " -XX:TieredStopAtLevel=1", String::concat);
         Process process = builder.start();
         if (!process.waitFor(5, TimeUnit.MINUTES)) {

@@ -67,15 +67,14 @@ class JavaDiscoveryTest {
     @Test
     void saysHowToInstallAMissingJdkOrMaven() throws Exception {
         Shell shell = systemWithoutJdk();
-        String command = "sudo apt-get install openjdk-25-jdk-headless maven";
 
         assertThat(outputOfFailedStart(shell))
                 .startsWith("coterie: Java 25 or later was not found.")
-                .contains(command);
+                .contains("sudo apt-get install openjdk-25-jdk-headless");
         installJdk(shell, "jdk", "25");
         assertThat(outputOfFailedStart(shell))
                 .startsWith("coterie: there is no mvn")
-                .contains(command);
+                .contains("Maven 3.10", "sdk install maven");
     }
 
     @Test

@@ -47,14 +47,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs {@code clients/scenarios.txt} with all clients at once. The Python and TypeScript clients
- * are installed from their packages, outside the checkout. They run on each program in the
- * colon-separated lists {@code TEST_PYTHONS} and {@code TEST_NODE_RUNTIMES}, if those are set.
+ * are installed from their packages, outside the checkout. The Python client runs on each
+ * program in the colon-separated list {@code TEST_PYTHONS}, if that is set.
  */
 @Tag("ci")
 class ClientScenariosTest {
 
     private static final List<String> PYTHONS = runtimes("TEST_PYTHONS", ClientShell.PYTHON);
-    private static final List<String> NODE_RUNTIMES = runtimes("TEST_NODE_RUNTIMES", "node");
+    private static final List<String> NODE_RUNTIMES = List.of("node");
 
     static final String PYTHON_GUIDE = "clients/python/README.md";
     static final String TYPESCRIPT_GUIDE = "clients/typescript/README.md";

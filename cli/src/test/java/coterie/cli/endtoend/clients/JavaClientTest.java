@@ -215,8 +215,6 @@ class JavaClientTest {
                                 "-XX:TieredStopAtLevel=1",
                                 "-Xlog:disable",
                                 "-Xlog:all=error:stderr",
-                                "--source",
-                                "17",
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 source.toString())
