@@ -102,8 +102,8 @@ public final class NodeRepair {
         SortedSet<String> weakened = new TreeSet<>();
         shards.visitInTurn(
                 shard -> {
-                    counts.addAll(shard.coordinator().readChecks().counts());
-                    weakened.addAll(shard.coordinator().readChecks().weakened());
+                    counts.addAll(shard.readChecks().counts());
+                    weakened.addAll(shard.readChecks().weakened());
                 },
                 () ->
                         listener.accept(

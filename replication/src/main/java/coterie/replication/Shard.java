@@ -7,6 +7,8 @@ import coterie.replication.feed.FeedIndexer;
 import coterie.replication.feed.FeedReplica;
 import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.quorum.Coordinator;
+import coterie.replication.quorum.ReadCheckLog;
+import coterie.replication.quorum.ReadChecker;
 import coterie.replication.quorum.replica.CorruptRecords;
 import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.quorum.replica.Replica;
@@ -58,6 +60,7 @@ public final class Shard {
     private final ShardDependencies dependencies;
     private final ShardContext context;
     private final Replica replica;
+    private final ReadChecker readChecker;
     private final Coordinator coordinator;
     private final StrongShard strongShard;
     private final EpochFilter epochFilter;
@@ -97,7 +100,8 @@ public final class Shard {
         this.corruptRecords = new CorruptRecords(context, droppedHintRepair);
         PrunedContextEntries prunedEntries = new PrunedContextEntries();
         this.replica = new Replica(context, corruptRecords);
-        this.coordinator = new Coordinator(context, replica, prunedEntries);
+        this.readChecker = new ReadChecker(context, replica);
+        this.coordinator = new Coordinator(context, replica, prunedEntries, readChecker);
         this.strongShard = new StrongShard(context, partitions);
         this.epochFilter = new EpochFilter(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
@@ -183,7 +187,7 @@ public final class Shard {
             corruptRecords.searchForOldLostKeys(partitions);
         }
         context.trust().onMetadataChanged(before);
-        coordinator.readChecks().onMetadataChanged(before, metadata);
+        readChecker.log().onMetadataChanged(before, metadata);
         replicaCountRaiser.reconcile();
         missedChangeRepair.reconcile();
         indexer.reconcile();
@@ -312,6 +316,10 @@ public final class Shard {
 
     public Coordinator coordinator() {
         return coordinator;
+    }
+
+    ReadCheckLog readChecks() {
+        return readChecker.log();
     }
 
     StrongShard strongShard() {

@@ -50,19 +50,23 @@ public final class Coordinator {
 
     private final HintWriter hintWriter;
     private final ForwardedRequests forwardedRequests;
-    private final ReadCheckLog readChecks;
+    private final RequestObserver observer;
 
     /**
      * @param replica the local replica
      * @param prunedEntries the context entries that this shard has recently pruned
      */
-    public Coordinator(ShardContext shard, Replica replica, PrunedContextEntries prunedEntries) {
+    public Coordinator(
+            ShardContext shard,
+            Replica replica,
+            PrunedContextEntries prunedEntries,
+            RequestObserver observer) {
         this.shard = shard;
         this.replica = replica;
         this.prunedEntries = prunedEntries;
         this.hintWriter = new HintWriter(shard);
         this.forwardedRequests = new ForwardedRequests(shard);
-        this.readChecks = new ReadCheckLog(shard.environment()::nanos);
+        this.observer = observer;
     }
 
     ShardContext shard() {
@@ -76,10 +80,6 @@ public final class Coordinator {
 
     public HintWriter hintWriter() {
         return hintWriter;
-    }
-
-    public ReadCheckLog readChecks() {
-        return readChecks;
     }
 
     PrunedContextEntries prunedEntries() {
@@ -107,12 +107,9 @@ public final class Coordinator {
             Consumer<ReadOutcome> respond =
                     withVisibleSiblings(
                             bucket, shard.requestLimiter().releaseOnCompletion(listener));
-            int percent = checkPercent(request, bucket);
-            if (percent > 0 && shard.environment().random().nextInt(100) < percent) {
-                ReadCheck check =
-                        new ReadCheck(shard, request, quorum, bucket, readChecks, percent);
-                check.start(replica);
-                respond = respond.andThen(check::onResponse);
+            Consumer<ReadOutcome> afterResponse = observer.onRead(request, quorum, bucket);
+            if (afterResponse != null) {
+                respond = respond.andThen(afterResponse);
             }
             read(
                     request,
@@ -122,33 +119,6 @@ public final class Coordinator {
                     ReadPurpose.RETURN,
                     respond);
         }
-    }
-
-    /**
-     * A check judges a read by its bucket's n and w. Sessions, which feeds use too, cannot choose a
-     * lower R.
-     */
-    private int checkPercent(GetRequest request, BucketProperties bucket) {
-        int percent = shard.settings().readCheckPercent();
-        return percent > 0
-                        && request.n() == null
-                        && !request.overlapsWrites()
-                        && request.kind() != Quorum.Kind.SESSION
-                        && !bucket.quorumChange().isInProgress()
-                ? readChecks.nextPercent(request.key().bucket(), percent)
-                : 0;
-    }
-
-    /**
-     * Whether fewer of the bucket's primaries may acknowledge the write than read checks assume.
-     */
-    private static boolean isWeakened(QuorumSpec write, BucketProperties bucket, int memberCount) {
-        Quorum own = write.resolve(memberCount);
-        int n = Math.min(bucket.n(), memberCount);
-        return own.required() - Math.max(0, own.n() - n) < bucket.w().cappedAt(n).resolve(n)
-                || (own.kind() != bucket.kind()
-                        && own.kind().usesLocalList()
-                        && bucket.kind() != Quorum.Kind.SLOPPY);
     }
 
     private int listSize(Quorum.@Nullable Kind requested, BucketProperties bucket) {
@@ -275,10 +245,7 @@ public final class Coordinator {
                 && shard.requestLimiter().admitOrReject(listener)) {
             Consumer<WriteOutcome> trackedListener =
                     shard.requestLimiter().releaseOnCompletion(listener);
-            if ((options.n() != null || options.w() != null || options.kind() != null)
-                    && isWeakened(quorum, bucket, memberCount)) {
-                readChecks.onWeakenedWrite(request.key().bucket());
-            }
+            observer.onWrite(request, quorum, bucket, memberCount);
             QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), options.n());
             if (ReadBeforeWrite.isNeeded(request, quorum, bucket)) {
                 new ReadBeforeWrite(this, request, quorum, rules, trackedListener).start();

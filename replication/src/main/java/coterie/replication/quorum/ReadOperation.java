@@ -47,7 +47,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
     private final Round round;
 
     /** The quorums that an overlapping read would expect if it were known to replace nothing. */
-    private final List<ReplicaSet> exportSets;
+    private final List<ReplicaSet> overlapSets;
 
     /** The members that have missed a ring change, if the read's N reaches their records. */
     private final List<NodeId> membersBehind;
@@ -80,8 +80,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
         this.quorum = quorum;
         PreferenceList list = shard.placement().readList(request.key(), quorum);
         this.round = Round.of(List.of(list), quorum);
-        this.exportSets =
-                request.overlapsWrites() ? exportSets(shard, request, quorum, list) : List.of();
+        this.overlapSets =
+                request.overlapsWrites() ? overlapSets(shard, request, quorum, list) : List.of();
         this.membersBehind =
                 shard.placement().membersBehind(request.key(), quorum.maxReplicaCount());
         this.purpose = purpose;
@@ -95,7 +95,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
                         shard::isReachable);
     }
 
-    private static List<ReplicaSet> exportSets(
+    private static List<ReplicaSet> overlapSets(
             ShardContext shard, GetRequest request, QuorumSpec quorum, PreferenceList list) {
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
         QuorumSpec own = new QuorumSpec(quorum.n(), quorum.count(), quorum.kind());
@@ -252,7 +252,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
     private boolean hasOverlappedW() {
         return request.overlapsWrites()
                 && membersBehind.isEmpty()
-                && exportSets.stream().allMatch(set -> set.isCoveredBy(round::stateOf));
+                && overlapSets.stream().allMatch(set -> set.isCoveredBy(round::stateOf));
     }
 
     /** Whether the read has every quorum that it needs or expects. */

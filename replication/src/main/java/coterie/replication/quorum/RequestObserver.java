@@ -1,0 +1,28 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.ReadOutcome;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sees each client request that a {@link Coordinator} has admitted, before it starts. This is how a
+ * feature observes the core without the core knowing it. An observer cannot change a request.
+ */
+public interface RequestObserver {
+
+    /**
+     * Returns a listener that gets the read's outcome after the client has, or null. That outcome
+     * also has the siblings that the client does not see.
+     */
+    @Nullable Consumer<ReadOutcome> onRead(
+            GetRequest request, QuorumSpec quorum, BucketProperties bucket);
+
+    /**
+     * @param memberCount the length of the key's preference list
+     */
+    void onWrite(PutRequest request, QuorumSpec quorum, BucketProperties bucket, int memberCount);
+}
