@@ -20,6 +20,7 @@ import coterie.replication.testkit.SentMessages;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.PeerReply;
 import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.strong.RegisterDigests;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -155,6 +156,7 @@ public final class ShardFixture {
                         disks[index],
                         ring.partitioner(),
                         StorageSettings.defaults(1)
+                                .withRegisterDigester(RegisterDigests.DIGESTER)
                                 .withReserveBytes(0)
                                 .withMaxHintBytes(HINT_BYTES),
                         SYNC_NANOS,

@@ -17,6 +17,7 @@ import coterie.replication.testkit.TestMetadata;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.RollbackMessage.WitnessReply;
 import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
+import coterie.replication.strong.RegisterDigests;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -86,7 +87,7 @@ class VoterRollbackTest {
                         .openShard(
                                 new SimulatedDisk(),
                                 ring.partitioner(),
-                                StorageSettings.defaults(1),
+                                StorageSettings.defaults(1).withRegisterDigester(RegisterDigests.DIGESTER),
                                 VirtualTime.MILLI,
                                 random)
                         .engine();

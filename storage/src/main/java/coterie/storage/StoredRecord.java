@@ -1,5 +1,6 @@
 package coterie.storage;
 
+import coterie.storage.merkle.TreeContribution;
 import coterie.storage.version.Actor;
 import coterie.storage.version.Siblings;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ public record StoredRecord(
         Siblings siblings, int replicaCount, @Nullable Actor actor, boolean verified) {
 
     /** The largest N that a request may ask for. */
-    public static final int MAX_REPLICA_COUNT = 9;
+    public static final int MAX_REPLICA_COUNT = TreeContribution.MAX_REPLICA_COUNT;
 
     public StoredRecord {
         if (replicaCount < 1 || replicaCount > MAX_REPLICA_COUNT) {

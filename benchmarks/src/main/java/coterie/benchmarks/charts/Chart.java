@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /** A chart that can be rendered as SVG. */
-public sealed interface Chart permits BarGridChart, SequenceChart {
+public interface Chart {
 
     String title();
 

@@ -1,7 +1,6 @@
 package coterie.replication.testkit;
 
 import coterie.replication.shard.Environment;
-import coterie.replication.strong.RegisterDigests;
 import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
@@ -107,7 +106,7 @@ public class FakeEnvironment implements Environment, Mailbox {
         return new SimulatedShard(
                 disk,
                 partitioner,
-                settings.withRegisterDigester(RegisterDigests.DIGESTER),
+                settings,
                 shardEnvironment);
     }
 

@@ -20,6 +20,7 @@ import coterie.replication.shard.ShardDependencies;
 import coterie.replication.strong.StrongShard;
 import coterie.replication.transport.message.Message;
 import coterie.replication.transport.message.TransferStatus;
+import coterie.replication.strong.RegisterDigests;
 import coterie.ring.Epoch;
 import coterie.ring.IncomingReplica;
 import coterie.ring.Key;
@@ -146,7 +147,7 @@ public final class ScriptedCluster {
                     environment.openShard(
                             disks.computeIfAbsent(self, _ -> new SimulatedDisk()),
                             membership().ring().partitioner(),
-                            storage,
+                            storage.withRegisterDigester(RegisterDigests.DIGESTER),
                             SYNC_NANOS,
                             diskRandom);
             NodeSettings settings =

@@ -114,7 +114,7 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
         if (!reads.equals(UpcomingReads.NONE)) {
             cache.request(address, bytes);
             upcoming = UpcomingReads.NONE; // they may read this view themselves
-            new Rehearsal(from, cache).run(reads);
+            new BatchPrefetcher(from, cache).run(reads);
             upcoming = reads;
         }
         cache.load(from, address, bytes);

@@ -1,7 +1,6 @@
 package coterie.storage.merkle;
 
 import coterie.ring.Key;
-import coterie.storage.StoredRecord;
 import coterie.storage.version.Siblings;
 
 /**
@@ -13,12 +12,15 @@ import coterie.storage.version.Siblings;
  */
 public record TreeContribution(int replicaCount, VersionDigest digest) {
 
+    /** The largest N that selects a tree. */
+    public static final int MAX_REPLICA_COUNT = 9;
+
     public static TreeContribution of(Key key, Siblings siblings, int replicaCount) {
         return new TreeContribution(replicaCount, VersionDigest.of(key, siblings, replicaCount));
     }
 
     /** A corrupt record's N is unknown, so it counts in the comparisons with all replicas. */
     public static TreeContribution ofCorrupt(Key key) {
-        return of(key, Siblings.LOST, StoredRecord.MAX_REPLICA_COUNT);
+        return of(key, Siblings.LOST, MAX_REPLICA_COUNT);
     }
 }

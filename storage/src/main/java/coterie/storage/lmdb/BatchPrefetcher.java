@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Loads the pages of many reads together, with one thread. Each read runs until it needs the disk.
  * Its page is then requested, and the next read runs meanwhile.
  */
-final class Rehearsal implements SortedTables.View, TreeCursor.Residency {
+final class BatchPrefetcher implements SortedTables.View, TreeCursor.Residency {
 
     /** Further reads wait for a later rehearsal, because values can be large. */
     private static final int MAX_PAGES = 4 * ReadAhead.MAX_PAGES;
@@ -41,7 +41,7 @@ final class Rehearsal implements SortedTables.View, TreeCursor.Residency {
     private int loadingPages;
     private int requestedPages;
 
-    Rehearsal(PinnedCommit commit, PageCache cache) {
+    BatchPrefetcher(PinnedCommit commit, PageCache cache) {
         this.commit = commit;
         this.cache = cache;
     }
