@@ -114,7 +114,8 @@ public record CoordinatedWrite(
         if (superseded.greatestCounterOf(dotSource.incarnation()) > dotSource.lastCounter()) {
             return new Change.UnissuedDot(dotSource.lastCounter());
         }
-        // A value that replaces an unseen one gets no tag, because cancelling it would lose both.
+        // The tag lets a resend cancel this attempt. A value that replaces one that the client has
+        // not seen gets no tag, because cancelling it would lose both values.
         Attempt tag = lastWriteWins || overwrites ? null : attempt;
         if (!superseded.covers(existing.context())) {
             Siblings kept = existing.withoutCopiesHiddenBy(value);
@@ -153,8 +154,10 @@ public record CoordinatedWrite(
     }
 
     /**
-     * A delete must know the totals that it removes, and any write the removals that it keeps. A
-     * map that has expired here may have been renewed elsewhere.
+     * Whether this replica may have missed writes that the coordinator must read first. A delete
+     * must know the counter totals that it removes, and any write must know the counter removals
+     * that it keeps. A plain value may replace a map that has expired here only if no other replica
+     * has renewed that map.
      */
     private boolean needsMissedWrites(Siblings existing, CausalContext superseded) {
         return (value instanceof Content && existing.hasMapEntries())
@@ -164,7 +167,8 @@ public record CoordinatedWrite(
 
     @Override
     public boolean replaces(Dot dot) {
-        // An oversized write is accepted only if it shrinks the record, so it needs the old size.
+        // A write above the size limit is accepted only if it shrinks the record. That check needs
+        // the size of the old value, so its bytes must not be skipped.
         return value.sizeBytes() <= limits.maxBytes()
                 && (lastWriteWins
                         || overwrites

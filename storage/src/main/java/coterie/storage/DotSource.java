@@ -21,7 +21,7 @@ public interface DotSource {
     /**
      * Switches to a new incarnation before the next dot is issued. Called when a peer has a dot of
      * the current incarnation beyond {@link #lastCounter}, which means that the data directory was
-     * restored from an older copy.
+     * rolled back.
      */
     void renewIncarnation();
 }

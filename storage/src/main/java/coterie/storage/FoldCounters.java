@@ -29,7 +29,8 @@ public record FoldCounters(List<CounterSubtotalVersion> totalsToFold, long clust
             return new Change.Unchanged(record);
         }
         Siblings kept = CounterFolding.withoutConfirmedExpired(record.siblings(), totalsToFold);
-        // A sum must not mix expired totals with live ones.
+        // Do not fold while the map may still hold an expired generation. A sum that mixed expired
+        // totals with live ones could not be separated again.
         boolean mayHaveExpired =
                 MapExpiry.of(kept.values())
                         .at(
@@ -39,7 +40,8 @@ public record FoldCounters(List<CounterSubtotalVersion> totalsToFold, long clust
                         .hasEndedGeneration();
         Siblings folded = mayHaveExpired ? kept : CounterFolding.fold(kept, totalsToFold);
         if (kept.values().size() < record.siblings().values().size()) {
-            // Without a dot, replicas would have equal contexts but different entries.
+            // Removing expired entries needs a new dot. Otherwise replicas would have equal
+            // contexts but different entries, which a merge reports as divergence.
             Dot dot = CoordinatedWrite.freshDot(current, dotSource);
             Siblings freed = Siblings.of(folded.context().withAllUpTo(dot), folded.values());
             return new Change.Store(

@@ -9,9 +9,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A durable note that corruption has cost a partition records. It is stored as a pending repair
- * with a peer that does not exist, which older releases replace by a comparison with all replicas.
- * The last three are written only before cluster version 0.8.
+ * A durable note that a partition has lost records through corruption. It is stored as a pending
+ * repair with a peer that does not exist, which older releases replace by a comparison with all
+ * replicas. The last three are written only before cluster version 0.8.
  */
 public enum LossMarker {
     /** Some records are {@linkplain RecordLookup#isLost lost}, and no replica had them. */
@@ -20,7 +20,7 @@ public enum LossMarker {
     LOCAL_COPIES("--lost-local-copies"),
     /** Records with unknown keys are gone, and the shard had some with N = 1. */
     SINGLE_COPIES("--lost-single-copies"),
-    /** Records with unknown keys are gone, and so is the knowledge of whether any had N = 1. */
+    /** Records with unknown keys are gone, and the shard cannot tell whether any had N = 1. */
     UNKNOWN_COPIES("--lost-unknown-copies"),
     /** Records with unknown keys are gone from the first replicas, whose number ends the name. */
     FIRST_COPIES("--lost-first-copies-"),
@@ -94,7 +94,8 @@ public enum LossMarker {
     /**
      * The rows for a partition that has just lost records whose keys are unknown.
      *
-     * @param isCertain whether a shard that is not known to have had single copies had none
+     * @param isCertain false if the shard may have had records with N = 1 although {@code
+     *     hadSingleCopies} is false, for example because its log's mark is lost
      */
     public static List<PendingRepair> forUnknownKeys(
             PartitionId partition, boolean hadSingleCopies, boolean isCertain) {

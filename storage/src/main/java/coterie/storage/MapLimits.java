@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MapLimits {
 
-    /** No counter whose request ids have been folded is larger. */
+    /** The largest size of a counter's entry once its request ids have been folded. */
     private static final int MAX_TOTAL_BYTES = MapEntry.MAX_FIELD_BYTES + 32;
 
     private MapLimits() {}
@@ -62,7 +62,11 @@ final class MapLimits {
                     counts.entries() - counts.idEntries(), counts.bytes() - counts.idBytes());
         }
 
-        /** Folding turns these counters into entries, so ids must not create them without limit. */
+        /**
+         * Adds the counters that so far consist only of increments with request ids. Folding turns
+         * each into an ordinary entry, so a client could otherwise use request ids to grow a map
+         * beyond its limits.
+         */
         Size plusCountersWithOnlyIds(Siblings siblings) {
             Set<String> withIds = new HashSet<>();
             Set<String> withTotals = new HashSet<>();

@@ -70,26 +70,37 @@ public record MapWrite(
         boolean recordsShares)
         implements Update {
 
-    /** An older block is final, long before it can be listed for folding. */
+    /**
+     * An increment starts a new block of request ids if the latest one was written longer ago than
+     * this. A block thus stops changing long before it can be listed for folding.
+     */
     private static final long MAX_OPEN_BLOCK_MILLIS = CounterFolding.RETRY_WINDOW_MILLIS / 2;
 
     /**
-     * Renewals that overtake each other move the expiry back a little. That is within the error of
-     * the clocks, and must not cost a scan of the map.
+     * An expiry that moves back by at most this much does not count as shortened. Renewals that
+     * overtake each other cause such steps, which are within the error of the clocks, and must not
+     * cost a scan of the map's counters.
      */
     private static final long MAX_REORDERING_MILLIS = 1_000;
 
     /** The estimated size of an encoded removal. */
     private static final long REMOVAL_BYTES = 16;
 
-    /** The generations of this many ended markers stay, in case the read has missed a renewal. */
+    /**
+     * An update keeps the entries of this many of the latest ended markers, unless it needs their
+     * space. Its read may have missed a renewal, and removing the entries would then remove them
+     * from the renewed map too.
+     */
     static final int MAX_ENDED_MARKERS = 4;
 
     public IdSpace idSpace() {
         return IdSpace.of(update.maxBytes());
     }
 
-    /** Without cluster time, an update hides what a read at this node would hide. */
+    /**
+     * The time by which the update judges expiry. Without cluster time, it is the coordinator's
+     * clock, so that the update ignores the same entries as a read at that node.
+     */
     private long nowMillis() {
         return clusterMillis == Value.NO_TIME ? writtenAtMillis : clusterMillis;
     }
@@ -110,7 +121,9 @@ public record MapWrite(
 
     @Override
     public Change apply(RecordLookup current, DotSource dotSource) {
-        // An update of a lost map would hide the loss.
+        // Make the coordinator read the key first if corruption has destroyed the map here, or if
+        // the update needs entries that this replica lacks. An update of a lost map would create a
+        // new one, and hide the loss.
         if ((current.isLost() && readSiblings.context().isEmpty())
                 || needsMissedEntries(current.siblings())) {
             return Change.VersionMismatch.VERSION_MISMATCH;
@@ -145,13 +158,16 @@ public record MapWrite(
         MapExpiry stored = MapExpiry.of(existing.values());
         MapExpiry expiry = stored.at(nowMillis());
         if (readSiblings.context().isEmpty() && readMarkers.context().isEmpty()) {
-            // The entries that have expired here may have been renewed, so only a read frees them.
+            // No read preceded this update, so keep the entries that have expired here: another
+            // replica may have renewed them. If the update is rejected while they are there, make
+            // the coordinator read the key, so that its retry can free them.
             Change change = new Edit(base, existing, expiry, activeActor).apply(current, dotSource);
             return change instanceof Change.WriteRejection && expiry.hasEndedGeneration()
                     ? Change.VersionMismatch.VERSION_MISMATCH
                     : change;
         }
-        // Expired entries give way to an update that needs their space, the oldest first.
+        // If the update does not fit, free more of the expired generations, the oldest first, and
+        // try again.
         for (int spared = MAX_ENDED_MARKERS; ; spared /= 2) {
             Siblings kept =
                     existing.withoutEndedGenerations(stored.at(clusterMillis).sparing(spared));
@@ -163,8 +179,10 @@ public record MapWrite(
     }
 
     /**
-     * A replica of a large, busy map is usually a few patches behind, and must not fetch it each
-     * time.
+     * Whether the coordinator must read the whole map before this replica can set a new expiry,
+     * because the read markers show updates that it has missed. A replica of a large, busy map is
+     * usually a few patches behind. It is spared that read if its new marker takes precedence over
+     * the missed ones anyway.
      */
     private boolean needsMissedEntries(Siblings local) {
         if (local.context().covers(readMarkers.context())) {
@@ -184,7 +202,11 @@ public record MapWrite(
     private final class Edit {
         private final StoredRecord base;
 
-        /** Includes earlier attempts, without which the map might seem empty, or seem to grow. */
+        /**
+         * The siblings before this attempt cancels the earlier ones. Without the entries of those
+         * attempts, a resend might find the map empty and drop its expiry, or seem to grow the map
+         * beyond a limit.
+         */
         private final Siblings before;
 
         private final Siblings existing;
@@ -211,7 +233,8 @@ public record MapWrite(
             this.before = before;
             this.existing = before.withCancellation(cancellationFor(before));
             this.expiry = expiry;
-            // An empty map has no expiry to keep.
+            // An update without an expiry keeps the map's expiry, unless the map is empty: the
+            // update then starts a new map, which must not inherit it.
             this.keepsExpiry =
                     update.expiresAtMillis().isEmpty()
                             && !expiry.liveMarkers().isEmpty()
@@ -252,7 +275,8 @@ public record MapWrite(
                 MapEntry entry = MapEntry.of(sibling);
                 IdBlock block = entry == null ? IdBlock.of(sibling) : null;
                 if (expiry.hasExpired(sibling)) {
-                    // A late renewal must not bring back what the update removes.
+                    // Remove the entry although it has expired here. Otherwise a renewal that
+                    // arrives late would bring back what this update removes.
                     if ((entry != null && isRemoved(sibling, entry))
                             || (block != null && isRemoved(sibling, block))) {
                         remove(sibling);
@@ -263,7 +287,9 @@ public record MapWrite(
                     return Change.WrongType.WRONG_TYPE;
                 }
                 if ((entry != null && isRetryOf(entry)) || (block != null && isRetryOf(block))) {
-                    // An earlier attempt was applied, but may not have reached W replicas.
+                    // An earlier attempt has already counted this request id, so change nothing.
+                    // Still return the record to be replicated, because that attempt may not have
+                    // reached W replicas.
                     return new Change.Store(
                             base,
                             existing.context(),
@@ -291,7 +317,8 @@ public record MapWrite(
 
         private void visit(Sibling sibling, MapEntry entry) {
             if (attempt != null && (context == null || !sibling.isCoveredBy(context))) {
-                // Cancelling the new entry would lose this one too, which the client has not seen.
+                // The new entry may replace this one, which the client has not seen. Remove the new
+                // entry's tag, because a resend that cancelled it would lose both.
                 drafts.computeIfPresent(
                         entry.identity(),
                         (_, draft) -> new Draft(draft.entry(), draft.timestampMillis(), null));
@@ -351,7 +378,8 @@ public record MapWrite(
                                 update.expiresAtMillis().getAsLong()));
             }
             if (added.isEmpty()) {
-                // Without a dot, replicas would have equal contexts but different entries.
+                // An update that only removes entries still needs a dot. Otherwise replicas would
+                // have equal contexts but different entries, which a merge reports as divergence.
                 added.add(new Sibling(dot, writtenAtMillis, Tombstone.TOMBSTONE));
             }
             superseded.sort(Comparator.comparing(Sibling::dot));
@@ -403,8 +431,9 @@ public record MapWrite(
         }
 
         /**
-         * An update that keeps the expiry leaves the markers alone. A copy would survive a
-         * concurrent delete, and make the key's next map expire.
+         * Replaces the live expiry markers, unless the update keeps the expiry. It then leaves them
+         * alone instead of writing a copy, because a copy would survive a concurrent delete, and
+         * make the key's next map expire.
          */
         private void supersedeMarkers() {
 
@@ -413,19 +442,28 @@ public record MapWrite(
             }
         }
 
-        /** An entry that no marker covers expires by its write time, even if the clock is fast. */
+        /**
+         * Returns the write time for a new entry. If the update keeps the map's expiry, no marker
+         * covers the entry, and it expires only if it was written before the generation's end. The
+         * time is capped so that this holds even if the coordinator's clock is fast.
+         */
         private long writeTime(long millis) {
             return keepsExpiry ? Math.min(millis, expiry.endMillis() - 1) : millis;
         }
 
         /**
-         * A replica that has missed the fold holds parts of the total that a patch would not name.
+         * Whether the update removes a folded total, and must therefore send the whole record. A
+         * replica that has missed the fold still holds the total's parts, and a patch would not
+         * remove them.
          */
         private boolean removesFoldedTotal() {
             return superseded.stream().anyMatch(sibling -> sibling.value().revision() > 0);
         }
 
-        /** A patch would wait at the other replicas for the cancellation, which it builds on. */
+        /**
+         * Whether this is a resend, which must send the whole record. Its patch would build on the
+         * cancellation of the earlier attempts, and the other replicas would wait for that in vain.
+         */
         private boolean isResend() {
             return attempt != null && attempt.number() > 1;
         }

@@ -21,7 +21,7 @@ public record PendingRepair(PartitionId partition, NodeId peer, Reason reason)
         MISSED_HINT,
         /** This shard may have lost data that the peer stores. */
         POSSIBLE_DATA_LOSS,
-        /** No repair, but a {@link LossMarker}. */
+        /** The row is not a repair, but stores a {@link LossMarker}. */
         LOSS_MARKER
     }
 

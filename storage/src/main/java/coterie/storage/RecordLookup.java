@@ -15,14 +15,17 @@ public sealed interface RecordLookup {
     boolean verified();
 
     /**
-     * Whether the key had a record, of which corruption has left nothing here. Before cluster
+     * Whether the key had a record that corruption has destroyed on this replica. Before cluster
      * version 0.8, that is stored as an empty unverified record.
      */
     default boolean isLost() {
         return siblings().isLost() || (!verified() && siblings().context().isEmpty());
     }
 
-    /** Whether other replicas may have something that corruption has cost this one. */
+    /**
+     * Whether this replica may have lost writes of the key through corruption, and must fetch it
+     * from the other replicas.
+     */
     default boolean needsRecovery() {
         return !verified() || siblings().isLost();
     }

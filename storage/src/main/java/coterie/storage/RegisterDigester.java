@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RegisterDigester(int format, BiFunction<Key, byte[], TreeContribution> function) {
 
-    /** For a shard that is opened without the replication layer. */
+    /** Digests a row's raw bytes, for a shard that is opened without the replication layer. */
     public static final RegisterDigester OF_CONTENT =
             new RegisterDigester(
                     0,

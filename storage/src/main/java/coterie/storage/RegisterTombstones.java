@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RegisterTombstones {
 
-    /** Returns a number that changes whenever the partition's unchanged rows change in meaning. */
+    /**
+     * Returns a number that changes whenever a change of the partition-wide row may alter which of
+     * the other rows count as deleted. Scans ignore the runs that were cached under another number.
+     */
     long generation(RegisterRow partitionRow);
 
     /**

@@ -36,7 +36,8 @@ public record ReplicatedRecord(Siblings siblings, int replicaCount) {
         if (siblings.values().size() == 1
                 && siblings.values().getFirst().value() instanceof Content content
                 && content.isCompressed()) {
-            // The same result as below, without decompressing.
+            // A compressed value's header has its CRC-32C, so this gives the same result as the
+            // loop below without decompressing the value.
             return new VersionDigest(
                     31 * siblings.values().getFirst().writtenAtMillis()
                             + content.contentType().hashCode(),

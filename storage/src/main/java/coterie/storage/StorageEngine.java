@@ -34,7 +34,7 @@ public interface StorageEngine {
 
     /**
      * Returns the number of the last durable commit. It increases across restarts and crashes, and
-     * decreases only if the shard's files are lost or restored from a copy. Thread-safe.
+     * decreases only if the shard's files are lost or rolled back. Thread-safe.
      */
     long lastCommitNumber();
 
@@ -44,8 +44,8 @@ public interface StorageEngine {
     /**
      * Lets the shard keep the incarnation from its last clean shutdown. Call this once it is known
      * that no peer has seen a later run of the node. Otherwise the shard takes a new incarnation
-     * before it coordinates its first write, because a restored directory would reissue old dots.
-     * The call has no effect after that write, or if there is no such incarnation.
+     * before it coordinates its first write, because a rolled-back directory would reissue old
+     * dots. The call has no effect after that write, or if there is no such incarnation.
      */
     void keepIncarnation();
 

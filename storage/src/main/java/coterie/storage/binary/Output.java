@@ -19,10 +19,16 @@ public final class Output {
 
     private static final int DEFAULT_CAPACITY = 96;
 
-    /** From this size on, doubling would waste too much of a small heap. */
+    /**
+     * From this size on, the array grows by a quarter, because doubling would waste too much of a
+     * small heap.
+     */
     private static final int LARGE_BYTES = 256 << 10;
 
-    /** Room for the few fields that follow a large one. */
+    /**
+     * The extra capacity after a large field, so that the few small fields that follow it do not
+     * cause another copy of the array.
+     */
     private static final int SPARE_BYTES = 16 << 10;
 
     private static final int MAX_VARINT_BYTES = 10;

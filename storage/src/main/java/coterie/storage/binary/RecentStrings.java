@@ -32,7 +32,10 @@ final class RecentStrings {
         return text;
     }
 
-    /** Bytes outside ASCII are negative, so they match no character. */
+    /**
+     * Whether the bytes spell this ASCII string. Bytes outside ASCII are negative, so they match no
+     * character, and such text is decoded again.
+     */
     private static boolean matchesAscii(String text, ByteBuffer buffer, int offset) {
         for (int i = 0; i < text.length(); i++) {
             if (text.charAt(i) != buffer.get(offset + i)) {

@@ -207,7 +207,8 @@ public final class VersionCodec {
         String contentType = in.text();
         int length = in.count(1);
         boolean isMapEntry = contentType.equals(Content.MAP_ENTRY_TYPE);
-        // The indexes and Merkle trees depend on the bytes of map entries, but not of other values.
+        // Skip the bytes of a value that the update replaces. A map entry is still read, because
+        // the indexes and Merkle trees need its bytes to account for the old record.
         if (isReplaced && !isMapEntry) {
             in.skip(length);
             return new Content(contentType, SKIPPED, expiresAtMillis);

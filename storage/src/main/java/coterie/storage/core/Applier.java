@@ -130,7 +130,8 @@ final class Applier {
                             apply(pending, space.allows(pending), snapshot, applied);
                     case UpdateQueue.QueuedIndexStep step -> {
                         applied.add(apply(step, space.allows(step), snapshot));
-                        // The step has announced its own reads instead.
+                        // The index step has replaced the batch's announced reads with its own.
+                        // Announce the rest again, or they would not be prefetched.
                         snapshot.expect(reads().ofBatch(batch.subList(next, batch.size())));
                     }
                     case QueuedRegisterUpdate<?> update ->
@@ -197,8 +198,9 @@ final class Applier {
     }
 
     /**
-     * The group's size excludes unchanged records, and includes only the latest encoded version of
-     * a hint.
+     * Returns the bytes that a listener keeps in memory until the sync, and that the group's size
+     * does not count. That size excludes unchanged records, and includes only the latest encoded
+     * version of a hint.
      */
     private static long bytesRetainedOutsideGroup(Slot slot, Change change) {
         if (change instanceof Change.Unchanged keep) {

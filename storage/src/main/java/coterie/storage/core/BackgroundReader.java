@@ -23,7 +23,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class BackgroundReader {
 
-    /** A busy shard may take pages from its mailbox more slowly than they are read. */
+    /**
+     * A busy shard may take pages from its mailbox more slowly than this reader posts them. Once
+     * this many bytes wait there, range reads and listings of strong keys return null, so that
+     * their pages cannot fill the heap.
+     */
     private static final long MAX_UNDELIVERED_BYTES = 8 << 20;
 
     private final Tables tables;
@@ -35,7 +39,10 @@ final class BackgroundReader {
     private final RowScrubber scrubber;
     private final AtomicLong undeliveredBytes = new AtomicLong();
 
-    /** The queued reads of collections whose first pages have not been requested. */
+    /**
+     * One prefetch for each queued range read of a collection. A range read that has to wait for
+     * the disk runs them, so that the queued reads share its wait.
+     */
     private final Queue<Consumer<SortedTables.View>> beginnings = new ConcurrentLinkedQueue<>();
 
     BackgroundReader(
@@ -80,7 +87,8 @@ final class BackgroundReader {
             SideTableReader.UnreadableHintListener onCorruptHint,
             Consumer<@Nullable P> listener) {
         RangeReader ranges = new RangeReader(tables, buffers, beginnings::poll);
-        // Clients can start any number of these scans, and their pages have values.
+        // Only these scans count towards MAX_UNDELIVERED_BYTES: clients can start any number of
+        // them, and their pages hold values.
         boolean isLimited =
                 scan instanceof RangeScan
                         || scan instanceof RegisterListing
@@ -97,7 +105,10 @@ final class BackgroundReader {
         });
     }
 
-    /** Lets an earlier read load this one's first pages with its own. Returns how to undo that. */
+    /**
+     * Registers a queued range read of one collection, so that an earlier read that waits for the
+     * disk also loads this read's first pages. Returns the action that unregisters it.
+     */
     private Runnable announce(TableScan<?> scan) {
         if (!(scan instanceof RangeScan<?> range && RangeReader.isOneCollection(range))) {
             return () -> {};

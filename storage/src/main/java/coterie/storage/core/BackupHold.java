@@ -3,7 +3,7 @@ package coterie.storage.core;
 /** A backup's open view of one shard's tables, which keeps commits from reusing freed pages. */
 public interface BackupHold {
 
-    /** The size of the free pages that only the end of the backup makes usable. */
+    /** The size of the free pages that commits cannot reuse until the backup ends. */
     long heldBytes();
 
     /** The number of shards whose files grow on the same disk during the backup. */
@@ -13,8 +13,8 @@ public interface BackupHold {
     boolean givesWay();
 
     /**
-     * Aborts the backup if it gives way and holds at least so many bytes in all shards, and blocks
-     * until it has released them.
+     * Aborts the backup if it may be aborted and holds at least this many bytes across all shards.
+     * Blocks until the backup has released them.
      *
      * @return whether the backup has released its pages
      */

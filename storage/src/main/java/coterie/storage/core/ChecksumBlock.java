@@ -28,7 +28,8 @@ record ChecksumBlock(
         ByteBuffer entries) {
 
     /**
-     * Keeps a block with the longest bounds within half a page, above which LMDB needs a whole one.
+     * With this many entries and the longest keys as bounds, a block still fits into half a page.
+     * LMDB would give a larger row a whole overflow page.
      */
     static final int MAX_ENTRIES = 64;
 
@@ -39,7 +40,10 @@ record ChecksumBlock(
 
     private static final int HEADER_BYTES = Integer.BYTES + 1 + Long.BYTES + Short.BYTES;
 
-    /** A corrupt length could otherwise lead a read beyond the end of the file. */
+    /**
+     * The size of the largest valid block. Decoding rejects a longer row before it computes the
+     * checksum, because a corrupt length could lead that read beyond the end of the file.
+     */
     static final int MAX_BYTES = HEADER_BYTES + KeyCodec.MAX_HINT_BYTES + MAX_ENTRIES * ENTRY_BYTES;
 
     static final long HASH_FACTOR = 0x9E37_79B9_7F4A_7C15L;
@@ -190,8 +194,9 @@ record ChecksumBlock(
         if (table == ShardTable.TREES || table == ShardTable.HINT_ORDER) {
             return ByteBuffer.allocate(0);
         }
-        // If the value is valid in itself, this block may be the stale one. A repair would then
-        // overwrite good data.
+        // A value that fails its own checksum is the corrupt side, and the other replicas can
+        // repair it. If the value passes, this block may be the stale side, and a repair would
+        // overwrite good data, so stop the shard instead.
         if (RowRules.failsOwnChecksum(table, value)) {
             return value;
         }

@@ -30,7 +30,10 @@ final class ChecksumCache {
         return slotsFor(shardBytes) > slots.length() ? new ChecksumCache(shardBytes) : this;
     }
 
-    /** These tables are read most, and never cleared. */
+    /**
+     * Whether the cache holds checksums of this table. Records and registers are read most, and
+     * their tables are never cleared, which would leave stale entries here.
+     */
     static boolean covers(ShardTable table) {
         return table == ShardTable.RECORDS || table == ShardTable.REGISTERS;
     }
@@ -47,7 +50,10 @@ final class ChecksumCache {
         slots.setRelease(indexOf(hash), entry(hash, checksum));
     }
 
-    /** Keeps an entry of the same key, because the reader's snapshot may be older than it. */
+    /**
+     * Caches the checksum that a reader has found in the tables. If the key already has an entry,
+     * that entry stays, because a commit may have stored it after the reader's snapshot.
+     */
     void onVerified(long hash, int checksum) {
         int index = indexOf(hash);
         long current = slots.get(index);
@@ -56,7 +62,10 @@ final class ChecksumCache {
         }
     }
 
-    /** Prefers the key's own entry, then an empty slot. */
+    /**
+     * Chooses between a key's two slots: the one that holds its entry, or else an empty one, or
+     * else the first.
+     */
     private int indexOf(long hash) {
         int index = (int) hash & (slots.length() - 1);
         long first = slots.get(index);

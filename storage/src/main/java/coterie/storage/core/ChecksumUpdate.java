@@ -86,7 +86,10 @@ final class ChecksumUpdate {
                 i -> view -> rehearse(view, sorted.subList(i, sorted.size())));
     }
 
-    /** Reads what {@link #rewriteBlock} would for the first change. */
+    /**
+     * Reads the pages that {@link #rewriteBlock} will need for the first change, so that they can
+     * be prefetched.
+     */
     private void rehearse(SortedTables.View view, List<RowChange> remaining) {
         RowChange change = remaining.getFirst();
         ChecksumBlock block = ChecksumBlock.read(view, table, change.key());
@@ -102,7 +105,8 @@ final class ChecksumUpdate {
                             .filter(next -> !next.isRemoved() && block.indexOf(next.key()) < 0)
                             .count();
             if (block.size() + added > ChecksumBlock.MAX_ENTRIES) {
-                // The split needs the keys of the first half.
+                // The block will split, and its new bound is a key from the table. Load the rows of
+                // its first half, which the split reads to find that key.
                 boolean hasRow = rows.seek(KeyRange.successor(block.after()));
                 for (int i = 0; hasRow && i <= (block.size() + added) / 2; i++) {
                     hasRow = rows.next();
@@ -213,7 +217,11 @@ final class ChecksumUpdate {
         entries.put(slice(block.entries(), from, to));
     }
 
-    /** Entries have only hashes, so the bounds for a split come from the table. */
+    /**
+     * Returns the keys that the rewritten blocks will cover after the changes. A block that splits
+     * needs keys as its new bounds, but its entries hold only hashes, so the keys are read from the
+     * table.
+     */
     private List<byte[]> keysAfterChanges(
             SortedTables.View view, byte[] after, List<RowChange> applied) {
         int count = entryCount() - entryCount() / blockCount(); // the last block keeps its bound

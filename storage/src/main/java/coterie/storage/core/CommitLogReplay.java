@@ -116,14 +116,19 @@ final class CommitLogReplay {
         return lastState;
     }
 
-    /** Keeps the votes and hints that a corrupt log would void. No node may run on the result. */
+    /**
+     * Makes the replay treat a log with missing entries as intact, so that it keeps the Paxos votes
+     * and hints that it would otherwise discard. This is only for an export: no node may run on the
+     * result, because those rows may be stale.
+     */
     void ignoreLostEntries() {
         ignoresLostEntries = true;
     }
 
     /**
-     * Older tables, and the released entries that happen to survive, may hold values that have been
-     * purged since.
+     * Throws if the tables have lost their state, or are rolled back to before entries that the log
+     * has released. Such tables, and the released entries that happen to survive, may hold values
+     * whose tombstones have been purged since. Using them would bring deleted keys back.
      */
     private void requireReleasedEntries(@Nullable ShardState storedState) {
         LogMark mark = commitLog.markAtStart();
@@ -138,17 +143,24 @@ final class CommitLogReplay {
     }
 
     /**
-     * A crash can tear the last entry, but not one that the mark or a started flush shows to be
-     * synced.
+     * Whether the log ends before an entry that is known to have been synced. A crash can tear only
+     * an unsynced entry, so a missing one that the log's mark or a started flush covers means that
+     * the disk has lost data.
      */
     private boolean mayLackSyncedEntries(long lastEntry) {
         LogMark mark = commitLog.markAtStart();
-        // Older releases and restores leave no mark, but no checksums either.
+        // Without a mark, the end of the log cannot be checked. That is normal after an older
+        // release or a restore, which leave no checksums either. A shard that has checksums must
+        // have lost its mark, so its log counts as incomplete.
         return lastEntry < tables.readPartialFlushCommit()
                 || (mark == null ? tables.checksums().isEnabled() : lastEntry < mark.synced());
     }
 
-    /** Only the mark tells how far a shard had come before it lost data. Returns 0 if unknown. */
+    /**
+     * Returns the last commit that the previous run reached, for the rollback check. If the shard
+     * may have lost data, only the log's mark can tell that number, so without a mark the result is
+     * 0, for unknown.
+     */
     long reachedCommitNumber(ShardState recovered) {
         return recovered.mayHaveLostData() && commitLog.markAtStart() == null
                 ? 0
@@ -171,8 +183,9 @@ final class CommitLogReplay {
         }
         highestCounter =
                 Math.max(highestCounter, Math.max(lastState.sequence(), lastState.commitNumber()));
-        // Peers check the sum of the shards' commit numbers. A lower number would look like a
-        // rollback of the other shards, and a higher one could hide it.
+        // Resume at the commit number that the shard had reached, because peers compare the sum of
+        // a node's commit numbers with what they last saw. A lower number would look like a
+        // rollback of the other shards, and a higher one could hide a real rollback.
         LogMark mark = commitLog.markAtStart();
         long storedCommit = Math.max(lastState.commitNumber(), tables.readPartialFlushCommit());
         long commit = mark == null ? highestCounter : Math.max(storedCommit, mark.synced());
@@ -221,7 +234,11 @@ final class CommitLogReplay {
         return commit(lastState, isCorrupt);
     }
 
-    /** Only a key's first entry has its listing row, and that entry may be the lost one. */
+    /**
+     * Replays a row from a log that has a gap, and also adds its key to the listing index. Only the
+     * entry that created the key has its listing row. If that entry is the lost one, listings would
+     * otherwise miss the key.
+     */
     private void putAndList(ShardTable table, byte[] key, @Nullable ByteBuffer value)
             throws MalformedException {
         memtable.put(table, key, value);
@@ -314,7 +331,11 @@ final class CommitLogReplay {
         memtable = new Memtable(hash);
     }
 
-    /** The lost entries may have removed a hint, whose value has been deleted and purged since. */
+    /**
+     * Discards all hints after log entries were lost. A lost entry may have removed a delivered
+     * hint, and its key may have been deleted and purged since. Delivering that hint again would
+     * bring the value back.
+     */
     private static void dropHints(SortedTables.Transaction transaction) {
         transaction.clear(ShardTable.HINTS);
         transaction.clear(ShardTable.HINT_ORDER);

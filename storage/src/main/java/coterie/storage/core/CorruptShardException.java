@@ -25,7 +25,7 @@ public final class CorruptShardException extends RuntimeException {
         return new CorruptShardException(table, "lacks a row, or has one that was not stored");
     }
 
-    /** Whether the disk failed to read the tables, which may pass. */
+    /** Whether the cause is an I/O error while reading the tables, which may be temporary. */
     public boolean isReadError() {
         return getCause() instanceof CorruptShardException cause
                 ? cause.isReadError()

@@ -3,13 +3,19 @@ package coterie.storage.core;
 import coterie.storage.ShardTable;
 import java.util.function.BiConsumer;
 
-/** What can still be read of a corrupt shard's tables. Any row may be wrong, stale or missing. */
+/**
+ * The rows that can still be read from a corrupt shard's tables. Any row may be wrong, stale or
+ * missing.
+ */
 public interface DamagedTables {
 
     /** Visits a table's rows, and returns whether its structure is intact. */
     boolean forEachRow(ShardTable table, BiConsumer<byte[], byte[]> visitor);
 
-    /** Whether the damage may hide exactly the last transaction. */
+    /**
+     * Whether the corruption may have destroyed the last transaction, so that the rows are those of
+     * the transaction before it.
+     */
     default boolean mayLackLastTransaction() {
         return false;
     }

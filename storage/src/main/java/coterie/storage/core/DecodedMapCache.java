@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DecodedMapCache {
 
-    /** A smaller row takes about a microsecond to decode. */
+    /** A smaller row is not cached, because decoding it takes only about a microsecond. */
     static final int MIN_ROW_BYTES = 1 << 10;
 
     /** Covers the objects of an entry, and the record's context. */
@@ -67,7 +67,8 @@ final class DecodedMapCache {
     }
 
     /**
-     * Also frees the key's entry, which the update is about to outdate.
+     * Decodes a record that the writer is about to update. It also removes the key's entry, which
+     * would only occupy the quota once the row has changed.
      *
      * @param isReplaced see {@link RecordCodec#decode(ByteBuffer, Predicate)}
      */

@@ -44,12 +44,19 @@ final class DeletedRunCache {
         this.hash = hash;
     }
 
-    /** Must be called after the change has become visible to scans. */
+    /**
+     * Removes a changed key from the cached runs. The writer must call this after the change has
+     * become visible to scans. Otherwise a scan that starts in between could cache the key as
+     * deleted again.
+     */
     void onRecordChanged(byte[] recordKey) {
         onChanged(ShardTable.RECORDS, ShardTable.LISTING, recordKey);
     }
 
-    /** Must be called after the change has become visible to scans. */
+    /**
+     * Removes a changed strong key from the cached runs. As for a record, the writer must call this
+     * after the change has become visible to scans.
+     */
     void onRegisterChanged(byte[] rowKey) {
         boolean isPartitionRow = rowKey.length == Short.BYTES;
         if (!isPartitionRow) {
@@ -216,7 +223,11 @@ final class DeletedRunCache {
             }
         }
 
-        /** Caches the added runs, except for the rows that the scan may have seen too early. */
+        /**
+         * Ends the scan, and caches the runs that it found. Rows that the writer changed during the
+         * scan are cut out, because the scan's snapshot may show a key as deleted that is live
+         * again.
+         */
         @Override
         public void close() {
             lock.lock();

@@ -19,15 +19,22 @@ final class DiskSpaceGuard {
     static final long HEADROOM_BYTES = 2L << 20;
 
     /**
-     * The free space that neither a backup nor the log may take. A file never shrinks, so a shard
-     * that grew into this space would leave the other shards without their headroom permanently.
+     * The free disk space that is kept for the headroom of all shards: neither the commit log nor a
+     * data file during a backup may grow into it. A data file never shrinks, so a shard that took
+     * this space would leave the other shards without their headroom permanently.
      */
     private static final long SHARED_BYTES = 2 * HEADROOM_BYTES;
 
-    /** During a backup, each row can cost a leaf of its table, of an index and of the checksums. */
+    /**
+     * The disk space that flushing one row may take during a backup, when LMDB reuses no pages: a
+     * new leaf in the row's table, one in an index, and one in the checksums.
+     */
     private static final long PINNED_BYTES_PER_ROW = 3L * Tables.PAGE_BYTES;
 
-    /** A smaller chunk would spend most of its pages on the branches above its rows. */
+    /**
+     * The flusher may store at least this much in a chunk, however short of space the disk is. A
+     * smaller chunk would spend most of its pages on copies of the branches above its rows.
+     */
     private static final long MIN_CHUNK_BYTES = 16L * Tables.PAGE_BYTES;
 
     /**
@@ -75,10 +82,12 @@ final class DiskSpaceGuard {
     }
 
     /**
-     * Whether a backup is running, and this unflushed data must be flushed to see if more fits.
-     * Each flush costs pages, so that is put off if the backup can give way during a later one.
-     * Otherwise the data must fit into the shard's share of the disk, because all files grow at
-     * once.
+     * Whether a backup is running, and the writer must flush this unflushed data to learn whether
+     * more writes fit.
+     *
+     * <p>Each flush during a backup takes new pages. If the backup may be aborted, the writer
+     * therefore waits until the data no longer fits on the whole disk. Otherwise the data must fit
+     * into this shard's share of the disk, because the files of all shards grow at once.
      */
     boolean isShortDuringBackup(long bytes, long rows) {
         BackupHold backup = tables.backupHold();
@@ -96,8 +105,9 @@ final class DiskSpaceGuard {
     }
 
     /**
-     * Lets a running backup give way if no space is left, and returns how many bytes the next chunk
-     * of a flush may store without taking the space of other shards.
+     * Returns how many bytes the next chunk of a flush may store during a backup, without taking
+     * the disk space of other shards. If no space is left, it first aborts a backup that may be
+     * aborted.
      */
     long makeSpaceForChunk(long unflushedBytes, long unflushedRows) {
         BackupHold backup = tables.backupHold();
@@ -112,9 +122,10 @@ final class DiskSpaceGuard {
     }
 
     /**
-     * Aborts a running backup if the batch does not fit beside it, and the backup holds what is
-     * missing. While the batch still fits into {@link #SHARED_BYTES}, an abort helps only if it
-     * keeps the file from growing, so the backup must hold all that the batch requires.
+     * Aborts a running backup if the batch does not fit on the disk, and the backup holds enough
+     * free pages to make up the difference. If the batch would still fit by taking {@link
+     * #SHARED_BYTES}, an abort helps only if it keeps the file from growing, so the backup must
+     * then hold all the space that the batch requires.
      */
     void abortBackupIfNeeded(long batchBytes) {
         if (missingBytes(shareBytes(batchBytes, 1), batchBytes) > 0) {
@@ -125,18 +136,27 @@ final class DiskSpaceGuard {
         }
     }
 
-    /** Returns whether a backup has released its pages, because a commit found no space. */
+    /**
+     * Aborts a running backup if a commit has failed for lack of space, and the backup holds enough
+     * free pages to help. Returns whether the backup has released them.
+     */
     boolean abortBackupAfter(IOException commitError) {
         return isDiskFullError(commitError) && abortBackupIfItHolds(HEADROOM_BYTES);
     }
 
-    /** Without the reserve, writes are rejected whatever a backup releases. */
+    /**
+     * Aborts a running backup that holds at least this many bytes. While the reserve is released,
+     * the backup continues, because writes would be rejected even with its pages.
+     */
     private boolean abortBackupIfItHolds(long bytes) {
         BackupHold backup = tables.backupHold();
         return backup != null && space.hasReserve() && backup.abortIfHolding(bytes);
     }
 
-    /** Returns how far this file may grow during a backup, if so many files grow at once. */
+    /**
+     * Returns how many bytes this shard's file may grow during a backup, if this many files share
+     * the free disk space.
+     */
     private long shareBytes(long batchBytes, int files) {
         long spareBytes = usableBytesOrZero(batchBytes) - SHARED_BYTES;
         return Math.max(0, HEADROOM_BYTES + Math.min(spareBytes, spareBytes / files));

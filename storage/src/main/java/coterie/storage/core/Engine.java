@@ -169,7 +169,9 @@ public final class Engine implements StorageEngine {
         trees.commitAtStartup(state);
         dotSequence.onCommitted(state);
         log.beginRun(state.runId());
-        // A current mark knows better, because the trees also count the empty records of lost keys.
+        // If the last run left an up-to-date mark that shows no record with N = 1, trust it over
+        // the Merkle trees. The trees also count the empty records that replace lost keys, and
+        // would report single copies that no client wrote.
         LogMark mark = log.markAtStart();
         boolean hadNone =
                 mark != null
@@ -203,7 +205,10 @@ public final class Engine implements StorageEngine {
         }
     }
 
-    /** Lets the shard keep a checksum of each row, which 0.4.0 would not update. Thread-safe. */
+    /**
+     * Lets the shard keep a checksum of each row. The caller must know that release 0.4.0 will not
+     * open the shard again, because it would change rows without their checksums. Thread-safe.
+     */
     public void enableChecksums() {
         backgroundReader.enableChecksums();
     }
@@ -223,10 +228,11 @@ public final class Engine implements StorageEngine {
     }
 
     /**
-     * Makes a closed, empty shard stand for one that cannot be opened.
+     * Turns this closed, empty engine into a stopped placeholder for a shard that cannot be opened,
+     * so that the node can run while that shard is recovered.
      *
-     * @param reachedCommit that shard's last commit, or 0 if unknown. Its votes outlast its
-     *     recovery, so the rollback check must cover it
+     * @param reachedCommit that shard's last commit, or 0 if unknown. The shard keeps its Paxos
+     *     votes through its recovery, so the node's rollback check must include this number
      */
     public void standIn(Exception cause, long reachedCommit) {
         recoveredCommitNumber = reachedCommit;
@@ -330,7 +336,9 @@ public final class Engine implements StorageEngine {
     }
 
     /**
-     * The background thread goes first, so that the writer finds the pages validated and in memory.
+     * Checks a step of records on the background thread, and then lets the writer compare them with
+     * the Merkle trees. In this order, the writer finds the pages validated and in memory, and
+     * writes do not wait for the disk.
      */
     private void scrubRecords(ScrubScan step, Consumer<ScrubScan.@Nullable Result> listener) {
         backgroundReader.scan(

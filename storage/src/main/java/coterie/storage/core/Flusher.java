@@ -154,7 +154,11 @@ public final class Flusher {
             isPartiallyFlushed = storedRows < rows.size();
         }
 
-        /** One transaction. Its first run decides where it ends, and a repetition does the same. */
+        /**
+         * The transaction that stores one chunk. Its first run chooses the last row by a deadline.
+         * If the tables run it again, for a larger memory map or a compaction's copy, it must store
+         * exactly the same rows.
+         */
         private final class Chunk implements Consumer<Transaction> {
             private final Memtable.Batch rows;
             private final int from = storedRows;
@@ -279,8 +283,10 @@ public final class Flusher {
     }
 
     /**
-     * The second half of the active memtable fills only as the flush advances. If the disk is too
-     * slow, writes thus wait often and briefly, and not once for the rest of the flush.
+     * Whether the writer must wait for the flush before it takes more updates. The first half of
+     * the active memtable fills freely, and the second half only in step with the flush. If the
+     * disk is too slow, writes thus wait often and briefly, instead of once for the rest of the
+     * flush.
      */
     private boolean isTooFarBehind() {
         return currentFlush != null && trigger.fillRatio() >= (1 + currentFlush.progress) / 2;

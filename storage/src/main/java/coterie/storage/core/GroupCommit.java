@@ -65,7 +65,9 @@ final class GroupCommit {
     void prepareEntry() throws IOException {
         PreparedEntry prepared = encode();
         if (!diskSpace.canSpare(log.growthBytes()) && flusher.flushAll(dotSequence.state())) {
-            prepared = encode(); // the entry can now reuse a segment
+            // The flush has freed segments for the entry to reuse. Encode it again, because its
+            // deltas must not build on flushed entries.
+            prepared = encode();
         }
         try {
             log.reserveSpace();
@@ -75,7 +77,9 @@ final class GroupCommit {
                 throw e;
             }
             log.freeDiskSpace();
-            prepared = encode(); // deltas must not refer to flushed entries
+            // Encode the entry again. Its deltas may build on entries that the flush has just
+            // released, and that a replay would no longer read.
+            prepared = encode();
             log.reserveSpace();
         }
         preparedEntry = prepared;

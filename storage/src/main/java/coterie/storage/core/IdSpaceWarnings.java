@@ -14,7 +14,10 @@ final class IdSpaceWarnings {
 
     static final int MAX_MAPS = 8;
 
-    /** An idle map needs no warning, and may have moved to another node. */
+    /**
+     * A map's warning is dropped after this long without an update, because the map is no longer
+     * filling up, or has moved to another node.
+     */
     static final long MAX_IDLE_MILLIS = 3_600_000;
 
     private record Warning(IdSpace space, long updatedAtMillis) {

@@ -25,7 +25,10 @@ import java.util.List;
 /** Derives a salvaged shard's indexes from its records, registers and hints. */
 final class IndexBuilder {
 
-    /** The shard itself rebuilds the last two. */
+    /**
+     * The tables that a salvage clears, because they are derived from the others. This class
+     * rebuilds all but the change index and the Merkle trees, which the running shard rebuilds.
+     */
     static final List<ShardTable> DERIVED =
             List.of(
                     ShardTable.LISTING,
@@ -82,7 +85,11 @@ final class IndexBuilder {
                 });
     }
 
-    /** A tombstone counts as new, so its purge needs a new proof. */
+    /**
+     * Adds a record to the expiry, purge and fold indexes. A tombstone is indexed as if it had just
+     * been written, because its original commit is lost, so a purge must prove again that it is
+     * safe.
+     */
     private void indexRecord(byte[] key, ByteBuffer value) throws MalformedException {
         StoredRecord record = RecordCodec.decode(value);
         indexExpiry(false, record.siblings().nextExpiryMillis(), key);
@@ -117,7 +124,10 @@ final class IndexBuilder {
         queue(key, HintCodec.decode(value));
     }
 
-    /** Hinted handoff replaces a corrupt hint with a pending repair when it reaches it. */
+    /**
+     * Gives a corrupt hint a row in the order index. Hinted handoff then reaches the hint, and
+     * replaces it with a pending repair. Without that row, its target would never be repaired.
+     */
     private void queueIfCorrupt(byte[] key, byte[] value) {
         if (RowRules.failsOwnChecksum(ShardTable.HINTS, ByteBuffer.wrap(value))) {
             StoredRecord unknown = new StoredRecord(Siblings.NONE, 1, null, false);
@@ -139,7 +149,10 @@ final class IndexBuilder {
         sequence = Math.max(sequence, hint.order());
     }
 
-    /** No row has a higher number from the shard's sequence. */
+    /**
+     * The highest number of the shard's sequence that any row uses. The salvaged shard continues
+     * from it, so that it reuses no number.
+     */
     long sequence() {
         return sequence;
     }

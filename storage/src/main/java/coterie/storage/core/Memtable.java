@@ -295,7 +295,7 @@ final class Memtable implements Overlay {
                     key -> view -> rehearse(view, section.table(), key));
         }
 
-        /** Finds the leaves that storing a row will change. */
+        /** Reads the leaves that storing a row will change, so that they can be prefetched. */
         private void rehearse(SortedTables.View view, ShardTable table, byte[] key) {
             view.touch(table, key);
             if (table == ShardTable.RECORDS) {

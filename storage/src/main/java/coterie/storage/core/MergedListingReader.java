@@ -30,7 +30,10 @@ final class MergedListingReader<E> {
     /** Bounds the work of one scan, deleted keys included. */
     static final long MAX_BYTES_READ = 16 * PageReader.MAX_LISTING_PAGE_BYTES;
 
-    /** With one more page of a partition, the result still fits into any message. */
+    /**
+     * A scan reads no further page once its result has this size. The last page may exceed the
+     * limit, which leaves enough room for the result to fit into a message between nodes.
+     */
     static final int MAX_RESULT_BYTES = 384 << 10;
 
     /** The rows of strong keys include their values, which stay on the heap until the scan ends. */
@@ -79,7 +82,7 @@ final class MergedListingReader<E> {
     /** The keys that have been read, but that an unread key may still precede. */
     private final PriorityQueue<byte[]> unmergedKeys = new PriorityQueue<>(Arrays::compareUnsigned);
 
-    /** No partition has an unread key up to here. */
+    /** Every partition has been read at least up to this key. */
     private byte[] mergedUpTo = {};
 
     private int missingKeys;
@@ -132,7 +135,8 @@ final class MergedListingReader<E> {
     }
 
     private Pages<E> read(List<Listing> listings) {
-        // Keys are hashed, so a partition's share and its standard deviation suffice for most.
+        // Keys are spread over partitions by hash. Reading each partition's mean share plus one
+        // standard deviation therefore spares most partitions a second read.
         double share = (double) missingKeys / listings.size();
         int keysAtATime = (int) Math.ceil(share + Math.sqrt(share));
         List<byte @Nullable []> firstKeys = ranges.firstKeys(source.index(), listings);
@@ -181,7 +185,9 @@ final class MergedListingReader<E> {
         if (last == null) {
             enqueue(partition, null);
         } else {
-            // A message names this key, and then the common one again.
+            // Count the resume keys that this page adds to the reply. Most partitions resume at
+            // mergedUpTo, which the reply omits when it repeats. This one resumes at its own last
+            // key, so the reply holds that key, and then mergedUpTo again for the next partition.
             resultBytes += last.length + mergedUpTo.length;
             List<Listing> rest = List.of(partition.listing.rest(last, limit));
             enqueue(partition, ranges.firstKeys(source.index(), rest).getFirst());

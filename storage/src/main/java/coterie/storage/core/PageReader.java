@@ -68,7 +68,10 @@ final class PageReader {
 
     private static final long MAX_FOLD_SCAN_PAGE_BYTES = 1L << 20;
 
-    /** Keeps a page of changes within the smallest allowed message size between nodes. */
+    /**
+     * A page of changes ends once its contexts have this many dots, so that it fits into the
+     * smallest message size that nodes may be configured with.
+     */
     private static final int MAX_CONTEXT_DOTS = 16_384;
 
     private final OverlayStack overlays;
@@ -228,7 +231,8 @@ final class PageReader {
             byte[] last = KeyCodec.recordKey(partition, upTo);
             return new Range(table, prefix, from, row -> Arrays.compareUnsigned(row, last) <= 0);
         }
-        // A truncated key is reported when it is decoded.
+        // Keep a key that is too short for a hash in the range, so that the decoder reports it as
+        // corrupt.
         Predicate<byte[]> isBeforeEnd =
                 row ->
                         row.length < prefix.length + Long.BYTES
@@ -249,7 +253,8 @@ final class PageReader {
                 (row, value) -> {
                     Key key = ReadView.keyOf(row);
                     RecordLookup record = view.decode(row, value);
-                    // Receivers account for values at their uncompressed size.
+                    // Count a compressed value at its full size, because that is what the page's
+                    // receiver counts against its memory limits.
                     long bytes =
                             row.length + Math.max(value.remaining(), record.siblings().sizeBytes());
                     return new Decoded<>(new Scan.Entry(key, record), key, bytes);

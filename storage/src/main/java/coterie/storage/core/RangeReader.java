@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads pages of a bucket's keys in key order, for one range read or listing. */
 final class RangeReader {
-    /** After about this much, a scan loads ahead by itself. */
+    /**
+     * A queued range read has about this many bytes of its first rows prefetched. Beyond them, its
+     * own cursor reads ahead.
+     */
     private static final int BEGINNING_BYTES = 16 << 10;
 
     private final Tables tables;
@@ -36,7 +39,8 @@ final class RangeReader {
     private long rowBytes;
 
     /**
-     * @param queuedReads the beginnings of the range reads that wait for this thread
+     * @param queuedReads prefetches the first rows of the range reads that are queued for this
+     *     thread
      */
     RangeReader(Tables tables, WriteBuffers buffers, UpcomingReads queuedReads) {
         this.tables = tables;
@@ -175,7 +179,11 @@ final class RangeReader {
                 scan, isOneCollection(scan) ? ShardTable.RECORDS : ShardTable.LISTING, 0, decoder);
     }
 
-    /** The result is cached, so it must not depend on the time or on the bucket's properties. */
+    /**
+     * Returns the digest of a deleted key's tombstone, or null if the key must not be part of a
+     * run. Later scans reuse the cached result, so it must not depend on the time or on the
+     * bucket's properties.
+     */
     private static @Nullable VersionDigest digestIfDeleted(Key key, RecordLookup record) {
         if (record.needsRecovery() || !record.siblings().isAbsent()) {
             return null;
@@ -211,8 +219,9 @@ final class RangeReader {
     }
 
     /**
-     * Must be read before the keys' rows. A partition's row records whether those are complete, so
-     * it must not be newer than they are.
+     * Reads the partition-wide rows, which callers must do before they read the keys' rows. A
+     * partition's row records whether its registers are complete. If it were newer than the keys'
+     * rows, it could declare them complete although they were read too early.
      */
     List<RegisterRow> partitionRows(List<PartitionId> partitions) {
         OverlayStack overlays = buffers.syncedOverlays();
@@ -369,8 +378,9 @@ final class RangeReader {
     }
 
     /**
-     * Waits for a group that is being published. A point read may already have returned one of its
-     * keys, which the cache still counts as deleted.
+     * Returns the overlays for a scan, after waiting for any group that the writer is publishing.
+     * Otherwise the scan could skip a key that a point read has already returned, but that the
+     * cache of deleted runs still counts as deleted.
      */
     private OverlayStack overlaysFor(boolean isForRecords) {
         return buffers.readAtomically(

@@ -39,7 +39,8 @@ final class ReadView implements AutoCloseable, Rows {
      */
     ReadView open() {
         tables.requireNoFatalCorruption();
-        // Read first, so that the snapshot is not older than the flag.
+        // Read the flag before opening the snapshot. In the other order, checksums could be enabled
+        // in between, and reads would look for them in a snapshot that has none.
         boolean isEnabled = tables.checksums().isEnabled();
         view.open();
         hasChecksums = isEnabled;

@@ -30,7 +30,8 @@ public final class RecordPatch {
         MapPatch patch = VersionCodec.decodePatch(in);
         StoredRecord header = RecordCodec.decode(in.slice(in.remaining()));
         Siblings patched = patch.applyTo(previous);
-        // The count reveals a missing fold, which leaves the context unchanged.
+        // Folding counters leaves the context unchanged, so equal contexts do not prove that the
+        // patch was made for these siblings. If a fold is missing, the count differs.
         return previous.context().equals(patch.baseContext())
                         && patched.values().size() == siblingCount
                 ? header.withSiblings(patched)

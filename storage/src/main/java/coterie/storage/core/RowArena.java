@@ -88,7 +88,8 @@ final class RowArena {
         }
         bytes += length;
         if (length > chunks[currentChunk].length - usedInChunk) {
-            // The chunk uses all that it costs.
+            // The heap rounds a large array up to whole regions, so enlarge the chunk to use that
+            // space.
             currentChunk =
                     addChunk(
                             (int)

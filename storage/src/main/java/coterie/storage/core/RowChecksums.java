@@ -26,7 +26,10 @@ final class RowChecksums {
 
     private final SortedTables store;
 
-    /** Blocks are computed from the last commit, so no other may intervene. */
+    /**
+     * Serializes commits. Each computes its checksum blocks from the previous commit, so one that
+     * ran in between would have its checksums overwritten.
+     */
     private final ReentrantLock commitLock = new ReentrantLock();
 
     private volatile ChecksumCache cache;
@@ -76,7 +79,10 @@ final class RowChecksums {
         return isComplete;
     }
 
-    /** A view that was opened before the checksums were enabled has none. */
+    /**
+     * Whether this open view has checksums. A view that was opened before they were enabled has
+     * none, so its reads cannot be verified.
+     */
     boolean appliesTo(SortedTables.View openView) {
         return isEnabled && !isEmpty(openView, ShardTable.CHECKSUMS);
     }
@@ -170,7 +176,8 @@ final class RowChecksums {
         try {
             store.commit(blocks);
         } finally {
-            // A commit that reports a failure may still have taken effect.
+            // Read the flags again even after an error, because a commit that reports a failure may
+            // still have taken effect.
             refresh();
         }
     }
@@ -183,8 +190,8 @@ final class RowChecksums {
                 store.commit(changes);
                 return;
             }
-            // Blocks are computed only once,
-            // because a compaction repeats the changes after the commit.
+            // Compute the blocks only in the first run. A compaction repeats the changes on its
+            // copy after the commit, when the last commit is no longer the state before them.
             List<ChecksumUpdate> updates = new ArrayList<>();
             store.commit(transaction -> {
                 if (updates.isEmpty()) {

@@ -77,7 +77,8 @@ final class RowRules {
                 case PENDING_REPAIRS ->
                         PendingRepairCodec.decode(keyBuffer).partition().value()
                                 < partitioner.partitions();
-                // Their readers check the values, and handle an index row without a hint.
+                // These rows need no check here. Their readers check the values, and hinted handoff
+                // handles an index row without a hint.
                 case HINT_ORDER, CHANGES, SHARD, TREES, CHECKSUMS -> true;
             };
         } catch (MalformedException _) {
@@ -103,7 +104,8 @@ final class RowRules {
     }
 
     /**
-     * Hinted handoff itself discards a hint if its value, or that of its index row, is unreadable.
+     * Whether a hint has its row in the order index. An unreadable hint or index row passes,
+     * because hinted handoff handles it without stopping the shard.
      */
     private static boolean isHintIndexed(ByteBuffer hintKey, ByteBuffer value, Rows rows)
             throws MalformedException {

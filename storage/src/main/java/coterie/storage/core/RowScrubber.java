@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 /** Runs the steps of a scrub on the background thread, except for the {@link TreeAudit}. */
 final class RowScrubber {
 
-    /** A shard of up to this many steps is checked at its start, and gets its checksums at once. */
+    /**
+     * A shard that can be scrubbed in this many steps is checked while it opens, and gets all its
+     * checksums at once. A larger one leaves that to the background scrub.
+     */
     static final int SMALL_SHARD_STEPS = 48;
 
     private final Tables tables;
@@ -35,7 +38,7 @@ final class RowScrubber {
         this.salt = salt;
     }
 
-    /** Returns whether they were not allowed before. Thread-safe. */
+    /** Allows this scrubber to add checksums, and returns true on the first call. Thread-safe. */
     boolean allowChecksums() {
         return !mayAddChecksums.getAndSet(true);
     }
@@ -135,7 +138,8 @@ final class RowScrubber {
                 ByteBuffer value = rows.value();
                 keys.add(key);
                 bytes += key.length + value.remaining();
-                // The audit decodes records, and a sweep checks a partition's own row.
+                // Skip records, which TreeAudit decodes anyway, and the partition-wide rows of the
+                // register table, which the replication layer's sweep checks.
                 if (table != ShardTable.RECORDS
                         && key.length > Short.BYTES
                         && RowRules.failsOwnChecksum(table, value)
@@ -164,8 +168,8 @@ final class RowScrubber {
     }
 
     /**
-     * Checksums make this unnecessary, because they prove that both a table and its index are
-     * whole.
+     * Throws if a row disagrees with its index. The scrub needs this only until all rows have
+     * checksums, which then prove that neither a table nor its index has lost a row.
      */
     private void requireConsistent(ShardTable table, byte[] key) {
         boolean isConsistent =

@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds new tables from what can be verified in a corrupt shard's tables and in its commit log.
  *
- * <p>It reduces all damage to the two kinds that a running shard repairs. A row whose key is known
- * becomes a <em>corrupt row</em> ({@link TableSalvage}). A partition that may lack other rows has
- * <em>lost writes</em>: its records are compared with all replicas, or its votes are void. Tables
- * that may have gone back in time give nothing, because they may hold purged values. Only an export
- * may ask for their rows.
+ * <p>It reduces all corruption to the two kinds that a running shard repairs. A row whose key is
+ * known becomes a <em>corrupt row</em> ({@link TableSalvage}). A partition that may lack other rows
+ * has <em>lost writes</em>: its records are compared with all replicas, or its Paxos votes are
+ * discarded. Nothing is copied from tables that may be rolled back, because they may hold values
+ * whose tombstones have been purged. Only an export may ask for their rows.
  */
 public final class Salvage {
 
@@ -42,8 +42,8 @@ public final class Salvage {
      * @param partitions all that map to the shard
      * @param hasChecksums whether its directory's format has them
      * @param registerExpiry the expiry of a register's content, which the storage cannot read
-     * @param keepsOutdatedRows whether to copy tables that may have gone back in time; no node may
-     *     run on the result
+     * @param keepsOutdatedRows whether to copy tables that may be rolled back; no node may run on
+     *     the result
      */
     public record Shard(
             Partitioner partitioner,
@@ -62,7 +62,7 @@ public final class Salvage {
      * @param corruptRows those of which only the key is known
      * @param lostRecords the partitions that lack records whose keys are unknown
      * @param lostVotes the partitions that may lack registers whose keys are unknown
-     * @param mayBeOutdated whether the tables may have gone back in time
+     * @param mayBeOutdated whether the tables may be rolled back
      */
     public record Result(
             long rows,
@@ -86,7 +86,10 @@ public final class Salvage {
     private @Nullable ShardState storedState;
     private boolean isStateVerified;
 
-    /** Otherwise the marker of an earlier loss may be gone. */
+    /**
+     * False if the tables may be rolled back. Any marker of an earlier loss in them is then not
+     * trusted to have survived, so the salvage cannot rule out lost records with N = 1.
+     */
     private boolean areTablesCurrent;
 
     private Salvage(
@@ -105,7 +108,7 @@ public final class Salvage {
     }
 
     /**
-     * Fills the target as a clean shutdown would have left it. It changes neither the damaged
+     * Fills the target as a clean shutdown would have left it. It changes neither the corrupt
      * tables nor the log's entries, so it can be interrupted and repeated.
      *
      * @param target empty tables, with the corrupt shard's log and disk space
@@ -168,18 +171,21 @@ public final class Salvage {
             replay.ignoreLostEntries();
         }
         state = replay.recoverFrom(state);
-        // A lower number would look like a rollback of the whole node.
+        // Continue at least from the last synced commit. Peers check the sum of the shards' commit
+        // numbers, so a lower one would look like a rollback of the whole node.
         return finish(state, Math.max(state.commitNumber(), mark == null ? 0 : mark.synced()));
     }
 
-    /** The state from which the log continues, or null if the tables may have gone back in time. */
+    /** Returns the state from which the log continues, or null if the tables may be rolled back. */
     private @Nullable ShardState stateIfCurrent(long released) throws IOException {
         ShardState stored = storedState;
         if (stored != null && stored.commitNumber() >= released) {
             return stored;
         }
         if (!damaged.mayLackLastTransaction()) {
-            // A verified state is not the damaged part, so the tables are as old as it says.
+            // The stored state is missing or too old. If it matches its checksum, the tables really
+            // are rolled back. Otherwise only the state may be corrupt, and the saved Merkle trees
+            // can still show that the tables are current.
             boolean isCurrent =
                     !isStateVerified
                             && log.markAtStart() != null
@@ -202,7 +208,8 @@ public final class Salvage {
                     stored.mayHaveLostData(),
                     log.runThatContinues(released));
         }
-        // It was part of a flush, which the log may be able to repeat.
+        // The lost transaction was part of a flush. The replay repeats it if the log still has all
+        // entries up to the last released one.
         return !tail.hasGap() && tail.entryNumbers().contains(released) ? stored : null;
     }
 
@@ -216,11 +223,15 @@ public final class Salvage {
             storedState = ShardState.decode(ByteBuffer.wrap(value));
             isStateVerified = verdict == Verdict.VERIFIED;
         } catch (MalformedException _) {
-            // The trees may still tell the age of the tables.
+            // Continue without the state. The saved Merkle trees may still tell how old the tables
+            // are.
         }
     }
 
-    /** Every flush saves the Merkle trees, so they date tables that have lost their state. */
+    /**
+     * Returns the last commit that the verified Merkle trees reflect, or -1. Every flush saves the
+     * trees, so this tells the age of tables that have lost their state.
+     */
     private long lastCommitOfTrees() {
         SortedMap<byte[], ByteBuffer> rows = new TreeMap<>(Arrays::compareUnsigned);
         damaged.forEachRow(
@@ -238,7 +249,8 @@ public final class Salvage {
                 ShardTable.RECORDS,
                 (from, to, isCertain) ->
                         (isCertain ? lostRecords : toCompare).addAll(between(from, to)));
-        // A vote must be proven to be the latest, which only the checksums can do.
+        // Discard a partition's votes even if only its checksums are missing. Nothing else can
+        // prove that a register holds the latest vote, and a stale one would break Paxos.
         copy(ShardTable.REGISTERS, (from, to, _) -> lostVotes.addAll(between(from, to)));
         copy(ShardTable.HINTS, (_, _, _) -> toCompare.addAll(shard.partitions()));
         damaged.forEachRow(
@@ -273,7 +285,11 @@ public final class Salvage {
                 .toList();
     }
 
-    /** Follows the replay, which could otherwise restore a void partition or half of an index. */
+    /**
+     * Rebuilds the indexes, records the losses and stores the final state. This must follow the
+     * replay, which could otherwise write back the row of a partition whose votes were discarded,
+     * or leave an index with only the logged rows.
+     */
     private Result finish(ShardState replayed, long commit) throws IOException {
         tables.checksums()
                 .commit(transaction -> {

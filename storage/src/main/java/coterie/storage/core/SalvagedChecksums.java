@@ -9,10 +9,16 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The valid {@link ChecksumBlock}s of damaged tables, which judge the other rows. */
+/**
+ * The valid {@link ChecksumBlock}s of corrupt tables, against which a salvage verifies the other
+ * rows.
+ */
 final class SalvagedChecksums {
 
-    /** More invalid blocks than this are not the result of flipped bits. */
+    /**
+     * A salvage tries to correct at most this many invalid blocks. Each attempt tests every bit,
+     * and more invalid blocks than this are not the result of single flipped bits.
+     */
     private static final int MAX_CORRECTIONS = 256;
 
     private static final List<ShardTable> TABLES = ShardTable.CHECKSUMMED;
@@ -48,7 +54,11 @@ final class SalvagedChecksums {
         }
     }
 
-    /** At a block's size, CRC-32C tells which single bit has flipped. That saves up to 64 rows. */
+    /**
+     * Flips each bit in turn until the block is valid, and returns whether that succeeded. At a
+     * block's size, CRC-32C identifies a single flipped bit, and a corrected block can verify up to
+     * 64 rows.
+     */
     private static boolean correctOneBit(byte[] bytes, BooleanSupplier isValid) {
         for (int bit = 0; bit < bytes.length * Byte.SIZE; bit++) {
             byte original = bytes[bit / Byte.SIZE];

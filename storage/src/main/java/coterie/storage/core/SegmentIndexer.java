@@ -94,7 +94,9 @@ final class SegmentIndexer {
     }
 
     private void submit(Supplier<Runnable> read) {
-        pausedUntilNanos = runtime.nanos() + RETRY_NANOS; // unless the read succeeds
+        // Assume that the read fails, and wait before retrying. A successful read replaces this
+        // deadline.
+        pausedUntilNanos = runtime.nanos() + RETRY_NANOS;
         isReading =
                 runtime.submitBackgroundRead(
                         false,
@@ -104,7 +106,11 @@ final class SegmentIndexer {
                         });
     }
 
-    /** Pauses for as long as the read took, to leave time for other scans. */
+    /**
+     * Runs a read on the background thread, and returns the action with which the writer applies
+     * its result. That action pauses the indexer for as long as the read took, to leave time for
+     * other scans.
+     */
     private Runnable attempt(Supplier<Runnable> read) {
         try {
             long startNanos = runtime.nanos();
@@ -117,7 +123,8 @@ final class SegmentIndexer {
         } catch (ClosedStoreException _) {
             return () -> {};
         } catch (RuntimeException e) {
-            // Stops the shard, as any failed read of the writer does.
+            // Rethrow the error on the writer's thread, where it stops the shard like any failed
+            // read of the writer's own.
             return () -> {
                 throw e;
             };
@@ -150,7 +157,11 @@ final class SegmentIndexer {
         return () -> segments.addPage(scan, records, upTo);
     }
 
-    /** Reads only the tables, because every write since the start has added its own boundary. */
+    /**
+     * Searches one page of the listing index for boundaries, and returns the action that adds them.
+     * It can ignore the memtables, because the writer has added the boundary of every key that was
+     * written since the shard opened.
+     */
     private Runnable findBoundaries(byte[] from) {
         List<Key> boundaries = new ArrayList<>();
         byte[] next = from;

@@ -62,7 +62,9 @@ public final class ShardCopyReader {
     }
 
     private byte[] readBytes(int length) throws IOException {
-        // readNBytes is safe with a corrupt length, but needs twice the memory.
+        // A corrupt length must not cause a huge allocation, so allocate the array at once only if
+        // the stream has that many bytes. readNBytes is safe with any length, but needs twice the
+        // memory.
         if (length > BUFFER_BYTES && length <= in.available()) {
             byte[] bytes = new byte[length];
             in.readFully(bytes);

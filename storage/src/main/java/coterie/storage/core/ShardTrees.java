@@ -98,7 +98,9 @@ final class ShardTrees {
             changes.registerChanges().forEach(registers.updater()::apply);
             if (!hasRegisters) {
                 hasRegisters = true;
-                lastFullCheckpoint = null; // it lacks their trees
+                // The last full checkpoint has no trees for registers, so the next one must be full
+                // instead of appending changes to it.
+                lastFullCheckpoint = null;
             }
         }
     }
@@ -147,14 +149,18 @@ final class ShardTrees {
         return audit.step(from, end, buffers.syncedOverlays());
     }
 
-    /** Whether any record has N = 1. Trees that are not trusted give the assumed result. */
+    /**
+     * Whether any record has N = 1. A partition whose trees are untrusted cannot tell, and counts
+     * as {@code assumed}.
+     */
     boolean hasSingleCopyRecords(boolean assumed) {
         return hasSingleCopyRecords(_ -> assumed);
     }
 
     /**
-     * Assumes nothing of an empty partition. Repair never recomputes the trees of partitions that
-     * the shard does not replicate, so an assumption about them would last forever.
+     * Whether any record has N = 1, where untrusted trees count as {@code assumed} only if their
+     * partition has rows. Repair never recomputes the trees of partitions that the shard does not
+     * replicate, so an assumption about those would last forever.
      */
     boolean hasSingleCopyRecords(boolean assumed, WriteBuffers buffers) {
         return hasSingleCopyRecords(partition -> assumed && records.hasRows(partition, buffers));

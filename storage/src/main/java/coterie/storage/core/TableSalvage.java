@@ -17,12 +17,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the records, the registers or the hints of damaged tables.
+ * Copies the records, the registers or the hints of corrupt tables.
  *
- * <p>Three things testify to a row: the row itself, its entry among the checksums, and its index.
- * It is copied if it matches its entry or, where the checksums are lost, if it is valid in itself
- * and the index does not contradict it. Otherwise a key that has existed gets an empty value, which
- * every reader treats as a corrupt row.
+ * <p>There are three sources of evidence for a row: the row itself, its entry among the checksums,
+ * and its index. It is copied if it matches its entry or, where the checksums are lost, if it is
+ * valid in itself and the index does not contradict it. Otherwise a key that has existed gets an
+ * empty value, which every reader treats as a corrupt row.
  */
 final class TableSalvage {
 
@@ -59,7 +59,8 @@ final class TableSalvage {
     }
 
     /**
-     * @param areChecksumsCurrent if not, they could verify an old row in a free page
+     * @param areChecksumsCurrent whether the checksums are known to be the latest. If not, stray
+     *     rows are ignored, because stale checksums could verify a stale row in a free page
      * @param listener receives the ranges that may lack rows whose keys are unknown
      */
     void run(boolean areChecksumsCurrent, SalvagedChecksums.GapListener listener) {
@@ -87,7 +88,11 @@ final class TableSalvage {
                         listener.onGap(from, to, isCertain || !(isIntact || isIndexIntact)));
     }
 
-    /** Its key is known without an index. As a gap, it would void the previous partition too. */
+    /**
+     * Stores a corrupt row for a partition-wide row that the checksums list, but that is missing.
+     * No index has its key. If it were left as a gap, the gap would begin in the previous
+     * partition, which would lose its votes too.
+     */
     private void markPartitionRowIfMissing(PartitionId partition) {
         byte[] key = RowKeys.partition(partition);
         if (copy.get(table, key) == null

@@ -33,7 +33,8 @@ final class TreeAudit {
     private VersionDigest sum = VersionDigest.NONE;
 
     /**
-     * Corrupt records have no digests, so a sum is comparable only if none has been found since.
+     * The shard's count of corrupt reads when the sum began. A record that turns out to be corrupt
+     * has no digest to subtract, so the sum is compared only if the count is unchanged.
      */
     private long corruptionCountAtStart;
 
@@ -129,7 +130,11 @@ final class TreeAudit {
         }
     }
 
-    /** Records that match their checksums are right, so then the trees are rebuilt instead. */
+    /**
+     * Handles records whose sum differs from their Merkle trees. If all rows have checksums, the
+     * records are verified, so the trees are wrong and are rebuilt. Otherwise records may be lost
+     * or stale, and the shard stops.
+     */
     private void onMismatch() {
         String problem = "the records of partition " + partition + " differ from its Merkle trees";
         if (!tables.checksums().isComplete()) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * tables therefore still have the records that later log entries replaced, and {@link TreeRecovery}
  * can update the trees from the log. A failed save needs no clean-up, because recovery ignores a
  * checkpoint that is older than the tables. For the same reason, a release that reads only full
- * checkpoints never trusts an outdated one.
+ * checkpoints never trusts a stale one.
  *
  * @param base identifies the last full checkpoint
  * @param number 0 for a full checkpoint, and counts the following ones
@@ -87,7 +87,10 @@ record TreeCheckpoint(CommitMarker base, int number, long commit, List<Part> par
 
     private static final int CHANGES_KEY_PREFIX = 0xfffe;
 
-    /** Older releases ignore these rows, and delete them at their first checkpoint. */
+    /**
+     * Precedes the keys of the registers' saved trees. Older releases ignore these rows, and delete
+     * them at their first checkpoint.
+     */
     private static final short REGISTERS_KEY_PREFIX = (short) 0xfffd;
 
     /** The commit of a full checkpoint, and the run of the shard that made it. */
@@ -248,7 +251,8 @@ record TreeCheckpoint(CommitMarker base, int number, long commit, List<Part> par
                 commit = Math.max(commit, next.commit());
             }
         } catch (MalformedException _) {
-            // The rows so far are a lower bound.
+            // Ignore the rest. The rows that were read so far still give a lower bound on the
+            // commit.
         }
         return commit;
     }

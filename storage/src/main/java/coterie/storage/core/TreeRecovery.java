@@ -157,7 +157,8 @@ final class TreeRecovery {
         long commit = base.commit();
         try {
             TreeCheckpoint.SavedChanges next = TreeCheckpoint.readChanges(rows, 0);
-            // The base differs if an older release has saved the trees since.
+            // Stop at changes that build on another full checkpoint. They are left over if an older
+            // release, which saves only full checkpoints, has run since.
             while (next != null && next.base().equals(base) && loaded.restore(next.changes())) {
                 commit = next.commit();
                 next = TreeCheckpoint.readChanges(rows, next.number() + 1);
@@ -194,7 +195,10 @@ final class TreeRecovery {
         private final Map<Key, RecordSummary> latestRegisters = new HashMap<>();
         private final Map<Key, Siblings> patchBases = new HashMap<>();
 
-        /** A digest costs more than a patch, so only a map's last version is digested. */
+        /**
+         * The latest version of each map that the log has patched. Digesting a map costs more than
+         * patching it, so these are digested once, and not after each patch.
+         */
         private final Map<Key, StoredRecord> patchedMaps = new LinkedHashMap<>();
 
         private boolean isAfterCheckpoint;
@@ -291,7 +295,11 @@ final class TreeRecovery {
         }
     }
 
-    /** Keeps the trees valid if the replay is cut short by another crash. */
+    /**
+     * Saves the recovered trees before the replay changes the tables. If another crash interrupted
+     * the replay, the previous checkpoint would be older than the tables, and all trees would have
+     * to be recomputed.
+     */
     private void save(TreeCheckpoint checkpoint) {
         try {
             tables.commitTrees(checkpoint);

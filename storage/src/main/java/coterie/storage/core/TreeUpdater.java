@@ -176,7 +176,11 @@ public final class TreeUpdater {
                 records, bytes, forest.untrustedLeafCount(partition, first, last));
     }
 
-    /** Without this, one corrupt record would make a rehash read its whole collection. */
+    /**
+     * If a collection's segment with a known sum follows the last scanned key, adds that sum
+     * instead of reading the segment, and returns true. A collection lies in a single leaf, so one
+     * corrupt record would otherwise make a rehash read the whole collection.
+     */
     private boolean skipSegmentAfter(PartitionId partition, @Nullable Key lastScanned) {
         TreeChanges.Segment segment =
                 lastScanned == null ? null : segments.knownSegmentAfter(lastScanned);

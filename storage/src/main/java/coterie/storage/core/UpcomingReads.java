@@ -9,14 +9,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads that a thread is about to make one after another. When it has to wait for the disk,
- * they are rehearsed, so that their pages load together. Data in memory never needs them.
+ * The reads that a thread is about to make one after another. When the thread has to wait for the
+ * disk, it prefetches the pages of these reads together, instead of waiting for each in turn. While
+ * all data is in memory, they are never evaluated.
  */
 public interface UpcomingReads {
 
     UpcomingReads NONE = () -> null;
 
-    /** Long work announces this many reads at a time, so that no page is evicted before its use. */
+    /**
+     * A long task announces only this many reads at a time. If it prefetched more, pages could be
+     * evicted before it uses them.
+     */
     int STEP = 256;
 
     /**

@@ -47,7 +47,10 @@ record UpdateReads(Partitioner partitioner, Set<String> indexedBuckets) {
         };
     }
 
-    /** Only adding or removing a register needs its listing. */
+    /**
+     * Returns the prefetch for an update of a register. It includes the listing index only if the
+     * update may add or remove the register, because other updates do not read that index.
+     */
     private Consumer<SortedTables.View> readOf(RegisterRowUpdate<?> update, Key key) {
         byte[] row = rowOf(key);
         return readOf(key, true)

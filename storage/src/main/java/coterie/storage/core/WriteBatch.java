@@ -144,7 +144,9 @@ final class WriteBatch implements Overlay {
         } else if (siblings.isLargeMap()
                 && record != null
                 && 2 * record.siblings().heapBytes() >= siblings.heapBytes()) {
-            // The group's size accounts only for the new record, so a much larger one is not kept.
+            // Keep the previous map, so that the log can hold a patch. One that is more than twice
+            // as large as the new record is not kept, because the group's size counts only the new
+            // record.
             entry = new Entry(key, recordKey, record, before, List.of(), siblings);
         } else {
             boolean mayBeDelta = record != null && record.siblings().values().size() > 1;

@@ -224,8 +224,9 @@ public final class WriteBuffers {
     }
 
     /**
-     * Like {@link #readAtomically}, but throws a {@link WouldBlockException} if the writer keeps
-     * its lock: with async durability, it reads the disk while it holds it.
+     * Like {@link #readAtomically}, but throws a {@link WouldBlockException} if the writer holds
+     * its lock for long. With async durability, the writer reads the disk under that lock, and the
+     * event loop must not wait for the disk.
      */
     <T> T readAtomicallyOnEventLoop(Supplier<T> read) {
         return readAtomically(read, true);

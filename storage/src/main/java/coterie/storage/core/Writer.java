@@ -199,7 +199,11 @@ public final class Writer {
                 canWrite || (deleteBytes > 0 && diskSpace.makeSpaceForDeletes(deleteBytes)));
     }
 
-    /** Flushes first, so that no backup is aborted because of an estimate. */
+    /**
+     * Makes room for a batch if a backup has left the disk short of space. The size of unflushed
+     * data is only an estimate, so the writer flushes and shrinks the log first, and aborts the
+     * backup only if the batch still does not fit.
+     */
     private void makeSpaceDuringBackup(long bytes) throws IOException {
         if (diskSpace.isShortDuringBackup(
                 bytes + buffers.unflushedDiskBytes(), buffers.unflushedRows())) {
@@ -346,7 +350,8 @@ public final class Writer {
     private @Nullable WritePause currentPause() {
         WritePause current = pause.get();
         if (current != null && current.endIfDue()) {
-            // Its listener may refer to a snapshot, whose memory must be freed.
+            // Drop the ended pause. Its listener may refer to a snapshot, whose memtables could
+            // otherwise not be garbage collected.
             pause.compareAndSet(current, null);
             return null;
         }

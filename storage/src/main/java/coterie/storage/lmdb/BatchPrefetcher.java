@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchPrefetcher implements SortedTables.View, TreeCursor.Residency {
 
-    /** Further reads wait for a later rehearsal, because values can be large. */
+    /**
+     * One prefetch starts no further reads once it has requested this many pages, because values
+     * can be large. The remaining reads wait for the next prefetch.
+     */
     private static final int MAX_PAGES = 4 * ReadAhead.MAX_PAGES;
 
     private static final class Absent extends RuntimeException {
@@ -58,7 +61,8 @@ final class BatchPrefetcher implements SortedTables.View, TreeCursor.Residency {
                 startReads(reads);
             }
         } catch (CorruptShardException | IllegalArgumentException _) {
-            // A page or key is invalid. The real read reports that, if it gets that far.
+            // A page or key is invalid, so stop prefetching. The real read reports the error, if it
+            // gets that far.
         }
     }
 

@@ -76,7 +76,8 @@ final class Compaction implements LmdbTables.Observer {
             }
             requireDiskSpace(source.usage().usedBytes());
             deleteLeftovers(shardDirectory);
-            // An earlier compaction may have failed to sync its rename.
+            // An earlier compaction may have failed to sync its rename. Sync it now, because this
+            // compaction replaces the observer that would retry before the next commit.
             DurableFile.syncDirectory(shardDirectory);
             this.copy = LmdbTables.open(shardDirectory.resolve(DIRECTORY_NAME), settings);
             source.setObserver(this);
@@ -188,7 +189,10 @@ final class Compaction implements LmdbTables.Observer {
                 StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** No commit may count as durable while a power loss could bring the old file back. */
+    /**
+     * Syncs the rename of the compacted file before the first commit to it. Otherwise a power loss
+     * could bring the old file back, and lose commits that were reported as durable.
+     */
     @Override
     public void beforeCommit() throws IOException {
         if (isReplaced && !isRenameSynced) {
@@ -244,7 +248,7 @@ final class Compaction implements LmdbTables.Observer {
         try {
             deleteLeftovers(shardDirectory);
         } catch (IOException _) {
-            // The next start deletes them.
+            // Leave the copy's files. The next start or compaction deletes them.
         }
     }
 }

@@ -31,7 +31,10 @@ import java.util.stream.LongStream;
 /** Reads a corrupt LMDB file without LMDB, and skips only the rows that it cannot locate. */
 final class DamagedFile implements DamagedTables {
 
-    /** A longer value is read only if its first page confirms the length. */
+    /**
+     * A corrupt length could cause a huge allocation, so a longer value is read only if the header
+     * of its first overflow page confirms the length.
+     */
     private static final int MAX_UNCONFIRMED_BYTES = 1 << 20;
 
     private final FileChannel file;
@@ -53,7 +56,8 @@ final class DamagedFile implements DamagedTables {
         this.pageBytes = findPageBytes();
         List<ByteBuffer> metas = new ArrayList<>(List.of(page(0), page(1)));
         metas.sort(Comparator.comparingLong(meta -> meta.getLong(PageValidator.COMMIT_OFFSET)));
-        // A meta page's own number may be the corrupt part, so the shard's state can overrule it.
+        // Prefer the meta page with the higher transaction id. That id may itself be corrupt, so
+        // use the other page if its tables hold a later state of the shard.
         long older = useCommitOf(metas.getFirst());
         boolean hasOlder = !trees.isEmpty();
         long newer = useCommitOf(metas.getLast());
@@ -70,7 +74,11 @@ final class DamagedFile implements DamagedTables {
                 && lastCommit < commit;
     }
 
-    /** Fails unless all that was skipped is still unreadable, while other sectors are readable. */
+    /**
+     * Throws unless the skipped reads were caused by bad sectors: they must still fail, while other
+     * pages are readable. After a temporary error or a failure of the whole disk, the salvage would
+     * otherwise drop intact rows.
+     */
     void requireOnlyBadSectorsSkipped() throws IOException {
         if (unreadableOffsets.isEmpty()) {
             return;
@@ -90,7 +98,10 @@ final class DamagedFile implements DamagedTables {
         }
     }
 
-    /** The second meta page begins with its number. */
+    /**
+     * Finds the page size by looking for the second meta page, which begins with the page number 1.
+     * The size in the first meta page may be corrupt, so it is only the fallback.
+     */
     private int findPageBytes() {
         for (int bytes = 4_096; bytes <= 1 << 16; bytes *= 2) {
             if (read(bytes, Long.BYTES).getLong(0) == 1) {
@@ -117,7 +128,7 @@ final class DamagedFile implements DamagedTables {
                     try {
                         commit[0] = ShardState.decode(ByteBuffer.wrap(value)).commitNumber();
                     } catch (MalformedException _) {
-                        // It is another row, or corrupt.
+                        // Skip the row: it is either not the shard's state, or corrupt.
                     }
                 });
         return commit[0];
@@ -147,7 +158,10 @@ final class DamagedFile implements DamagedTables {
     private final class Walk {
         private final BiConsumer<byte[], byte[]> visitor;
 
-        /** Corrupt branches can form a cycle. */
+        /**
+         * The branch pages that were visited. Corrupt branches can form a cycle, so none is
+         * followed twice.
+         */
         private final Set<Long> branches = new HashSet<>();
 
         private boolean isIntact = true;
@@ -196,7 +210,7 @@ final class DamagedFile implements DamagedTables {
                 .filter(node -> node > HEADER_BYTES && node + NODE_HEADER_BYTES <= pageBytes);
     }
 
-    /** A value that cannot be located is empty. */
+    /** Passes a leaf's row to the visitor, with an empty value if its value cannot be located. */
     private void visitRow(ByteBuffer page, int node, BiConsumer<byte[], byte[]> visitor) {
         int start = node + NODE_HEADER_BYTES + page.getChar(node + 6);
         int length = Math.max(0, page.getInt(node));
@@ -226,7 +240,7 @@ final class DamagedFile implements DamagedTables {
         return read(number * pageBytes, pageBytes);
     }
 
-    /** Bytes that are unreadable or outside the file are zeros. */
+    /** Reads a part of the file, with zeros for bytes that are unreadable or outside the file. */
     private ByteBuffer read(long offset, int length) {
         ByteBuffer bytes = ByteBuffer.allocate(length).order(ByteOrder.nativeOrder());
         try {
@@ -235,12 +249,13 @@ final class DamagedFile implements DamagedTables {
                 hasMore = file.read(bytes, offset + bytes.position()) >= 0;
             }
         } catch (ClosedChannelException e) {
-            throw new UncheckedIOException(e); // an interrupt says nothing about the disk
+            // An interrupt has closed the channel. That must not count as a bad sector.
+            throw new UncheckedIOException(e);
         } catch (IOException e) {
             if (!skipsBadSectors) {
                 throw new UncheckedIOException(e);
             }
-            // A bad sector costs the rows in it.
+            // Leave the rest as zeros, so that the salvage loses only the rows in this read.
             unreadableOffsets.add(offset + bytes.position());
         }
         return bytes.clear();

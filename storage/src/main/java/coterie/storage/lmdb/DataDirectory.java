@@ -143,7 +143,10 @@ public final class DataDirectory implements AutoCloseable {
         return label.directoryId();
     }
 
-    /** Whether 0.7.0 or later has created or restored the directory. */
+    /**
+     * Whether the directory may replace an earlier directory of the same member. That is true if
+     * release 0.7.0 or later has created, restored or readmitted it.
+     */
     public boolean mayTakeOver() {
         return label.mayTakeOver();
     }
@@ -165,7 +168,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /**
      * The file that records the process runs of this node and of other members, to detect a
-     * directory restored from an old copy.
+     * rolled-back directory.
      */
     public DurableFile runHistoryFile() {
         return DurableFile.withCopyDetection(path, RUN_HISTORY_FILE_NAME);

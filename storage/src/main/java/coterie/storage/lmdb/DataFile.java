@@ -17,10 +17,16 @@ final class DataFile implements AutoCloseable {
 
     private static final int READ_BYTES = 64 << 10;
 
-    /** Not a channel, which one interrupted reader would close for all. */
+    /**
+     * The file is not read through a channel, because interrupting one reader would close a channel
+     * for all readers.
+     */
     private final RandomAccessFile file;
 
-    /** The first read error is final, because a disk may take many seconds to repeat it. */
+    /**
+     * The first read error, which all later reads rethrow without trying again. A failing disk may
+     * take many seconds to report each error.
+     */
     private volatile @Nullable CorruptShardException failure;
 
     DataFile(Path path) throws IOException {

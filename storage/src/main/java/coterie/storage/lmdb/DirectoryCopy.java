@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A temporary copy of a stopped node's shards. Opening a shard writes to it, so the original is
- * read through this.
+ * A temporary copy of a stopped node's shards. Opening a shard writes to its files, so a command
+ * that only reads a data directory opens this copy, and leaves the original unchanged.
  */
 public final class DirectoryCopy implements AutoCloseable {
     private final Path path;
@@ -25,7 +25,7 @@ public final class DirectoryCopy implements AutoCloseable {
 
     /**
      * @param path the place for the copy, which is deleted with all its contents
-     * @param keepsOutdatedRows whether to read data files that may have gone back in time
+     * @param keepsOutdatedRows whether to read data files that may be rolled back
      */
     public DirectoryCopy(Path path, boolean keepsOutdatedRows) {
         this.path = path;
@@ -97,7 +97,7 @@ public final class DirectoryCopy implements AutoCloseable {
         return List.copyOf(incompleteShards);
     }
 
-    /** The data files that may have gone back in time. */
+    /** The data files that may be rolled back. */
     public List<String> outdatedFiles() {
         return List.copyOf(outdatedFiles);
     }

@@ -40,7 +40,10 @@ public final class DirectorySnapshot implements AutoCloseable {
     private final List<LmdbShard> shards = new ArrayList<>();
     private final List<Hold> holds = new CopyOnWriteArrayList<>();
 
-    /** By shard. Each is dropped once it is written, because it may hold two memtables. */
+    /**
+     * The snapshots that are not written yet, by shard. Each is dropped once it is written, because
+     * it may keep two memtables on the heap.
+     */
     private final Map<Integer, ShardSnapshot> unwritten = new HashMap<>();
 
     private final List<WritePause> pauses = new ArrayList<>();
@@ -160,7 +163,8 @@ public final class DirectorySnapshot implements AutoCloseable {
     /** Why the reader must close this snapshot now, or null. */
     public @Nullable Abort abort() {
         for (Hold hold : holds) {
-            // Checked first, because a shard that needs space also waits for its view.
+            // Read this before isSpaceNeeded. A shard that needs space sets that flag and then
+            // waits for its view, so in the other order it could be reported as MAP_MUST_GROW.
             boolean hasWaiters = hold.view.hasWaiters();
             if (isSpaceNeeded) {
                 return Abort.DISK_FULL;
@@ -212,7 +216,8 @@ public final class DirectorySnapshot implements AutoCloseable {
                 return false;
             }
             isSpaceNeeded = true;
-            // The reader holds this lock until it has closed the snapshot.
+            // Wait until the pages are released. The backup's thread holds the view's lock until it
+            // has closed the snapshot.
 
             view.lock();
             view.unlock();
@@ -225,7 +230,7 @@ public final class DirectorySnapshot implements AutoCloseable {
         }
     }
 
-    /** Call it at most once for each shard. */
+    /** Writes one shard's rows to the stream. Call it at most once for each shard. */
     public void writeShard(int shard, OutputStream out) throws IOException {
         ShardCopy.write(
                 Objects.requireNonNull(unwritten.remove(shard)), holds.get(shard).view, out);

@@ -42,7 +42,10 @@ final class DirectorySpace implements DiskSpace {
         this.hasReserve = reserveBytes == 0 || Files.exists(file);
     }
 
-    /** Older releases filled the reserve with zeros. */
+    /**
+     * Whether an older release wrote this reserve. It used zeros, which take no space on a
+     * compressing file system, so such a file must be replaced.
+     */
     private boolean startsWithZeros() throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] firstBytes = in.readNBytes(Long.BYTES);

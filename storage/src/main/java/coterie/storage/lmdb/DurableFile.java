@@ -76,7 +76,10 @@ public final class DurableFile {
         return dir.resolve(name);
     }
 
-    /** Copies the file to an unused name if it is corrupt, so that a write destroys nothing. */
+    /**
+     * Copies the file to an unused name if it is corrupt, so that an operator can still examine it
+     * after the next write.
+     */
     public void keepIfCorrupt() throws IOException {
         if (read() instanceof Corrupt) {
             int copy = 1;
@@ -162,7 +165,9 @@ public final class DurableFile {
                                     .putLong(STAMP_MARKER)
                                     .putLong(identityOf(path));
                     writeAll(file, withChecksum(stamped.array()));
-                    // A file system without creation times reports the modification time instead.
+                    // A file system without creation times reports the modification time instead,
+                    // which the write has just changed. Set it back, or the file would not match
+                    // its stamp, and would look like a copy.
                     if (!creationTime(path).equals(created)) {
                         Files.setLastModifiedTime(path, created);
                     }
@@ -213,7 +218,10 @@ public final class DurableFile {
         syncDirectory(dir);
     }
 
-    /** The node must still be able to read a file that a command has replaced as root. */
+    /**
+     * Gives the replacement the owner of the original. If an operator runs a command as root, the
+     * node could otherwise no longer read the file.
+     */
     private static void keepOwner(Path original, Path replacement) {
         try {
             Object owner = Files.getAttribute(original, "unix:uid");
@@ -221,7 +229,7 @@ public final class DurableFile {
                 Files.setAttribute(replacement, "unix:uid", owner, LinkOption.NOFOLLOW_LINKS);
             }
         } catch (IOException _) {
-            // The file is new, or this process is not root.
+            // There is no original yet, or this process is not root and cannot change the owner.
         }
     }
 
@@ -235,7 +243,8 @@ public final class DurableFile {
         }
         Path created = Files.createDirectories(directory, attributes);
         for (Path parent : changedParents) {
-            // A directory that grants only write access cannot be opened for a sync.
+            // Skip a parent that this process may write but not read, because it cannot be opened
+            // for a sync.
             if (Files.isReadable(parent)) {
                 syncDirectory(parent);
             }

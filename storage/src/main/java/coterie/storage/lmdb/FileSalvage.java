@@ -21,7 +21,10 @@ final class FileSalvage {
     /** The name of the copy once it is complete. */
     static final String COMPLETE_NAME = "salvaged.mdb";
 
-    /** Exists until a scrub has found the corrupt rows that a salvage left. */
+    /**
+     * The file that a salvage creates if it leaves corrupt rows. It makes the node scrub the shard,
+     * even after a restart, and is deleted once the scrub has found those rows.
+     */
     static final String UNSCRUBBED_NAME = "unscrubbed";
 
     private FileSalvage() {}
@@ -75,10 +78,13 @@ final class FileSalvage {
         }
     }
 
-    /** The corrupt file cannot tell how much of it is in use, so all of it counts. */
+    /**
+     * Throws unless the disk has room for the salvaged copy. A corrupt file cannot tell how much of
+     * it is in use, so the copy is assumed to be as large as the whole file.
+     */
     static void requireSpace(Path directory, boolean hasChecksums, long usableBytes)
             throws IOException {
-        // Rows without checksums pass through the scratch tables.
+        // Without checksums, each row is stored twice: in the scratch tables, and in the copy.
         long bytes =
                 Files.size(directory.resolve(LmdbTables.FILE_NAME)) * (hasChecksums ? 1 : 2)
                         + Compaction.MIN_FREE_BYTES;

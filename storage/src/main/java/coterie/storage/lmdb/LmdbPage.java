@@ -27,8 +27,8 @@ final class LmdbPage {
     private final int[] offsets;
 
     /**
-     * LMDB leaves no space between nodes, so a wrong count, offset or length shows as a gap or an
-     * overlap.
+     * Validates a page's layout, and throws if it is invalid. LMDB leaves no space between nodes,
+     * so a wrong count, offset or length shows as a gap or an overlap.
      */
     LmdbPage(long number, ByteBuffer bytes, boolean isLeaf) {
         this.number = number;

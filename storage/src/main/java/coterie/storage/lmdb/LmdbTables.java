@@ -47,7 +47,10 @@ final class LmdbTables implements SortedTables {
 
     private static final int VIEW_COUNT = Reader.values().length + Prefetcher.THREADS + 2;
 
-    /** Each view may pin another commit, while the last one is being replaced. */
+    /**
+     * The number of read transactions that LMDB must allow. Each view may pin a different commit,
+     * and two more are open while the last commit is being replaced.
+     */
     private static final int MAX_READERS = VIEW_COUNT + 2;
 
     /** Replaced by a compaction, which holds this object's monitor and the locks of all views. */
@@ -63,7 +66,10 @@ final class LmdbTables implements SortedTables {
     private volatile long mapBytes;
     private volatile @Nullable PinnedCommit lastCommit;
 
-    /** Why there is no last commit. LMDB is then only closed. */
+    /**
+     * The error that left the tables without a readable last commit. Once it is set, reads and
+     * commits fail, and LMDB is only called to close it.
+     */
     private volatile @Nullable RuntimeException failure;
 
     private long freeListDueNanos = System.nanoTime();
@@ -134,7 +140,10 @@ final class LmdbTables implements SortedTables {
         return commit;
     }
 
-    /** Prepares all that readers need. The next read or commit reports a failure. */
+    /**
+     * Pins the last commit, and publishes it to the readers. If that fails, the error is kept, and
+     * the next read or commit throws it.
+     */
     private void showLastCommit() {
         PinnedCommit commit = null;
         try {
@@ -185,14 +194,18 @@ final class LmdbTables implements SortedTables {
         try {
             return validatePages(table, from, maxRows, maxBytes);
         } catch (CorruptShardException _) {
-            // A commit may have been writing a meta page, so only a check between commits counts.
+            // A concurrent commit may have been writing a meta page, which then only looked
+            // corrupt. Check again while no commit can run.
             synchronized (this) {
                 return validatePages(table, from, maxRows, maxBytes);
             }
         }
     }
 
-    /** The open view keeps LMDB from reusing the pages of its commit and of later ones. */
+    /**
+     * Validates a range of pages while a view is open. The view keeps LMDB from reusing the pages
+     * of its commit and of later ones, which would look corrupt if they changed during the check.
+     */
     private byte @Nullable [] validatePages(
             ShardTable table, byte[] from, int maxRows, long maxBytes) {
         LmdbView view = view(Reader.BACKGROUND);
@@ -205,7 +218,10 @@ final class LmdbTables implements SortedTables {
         }
     }
 
-    /** A cursor loads ahead, while the validator would wait for each page. */
+    /**
+     * Brings a range of rows into memory before the validator reads them. A cursor reads ahead,
+     * while the validator would wait for the disk at each page.
+     */
     private static void loadRows(TreeCursor cursor, byte[] from, int maxRows, long maxBytes) {
         try {
             long bytes = 0;
@@ -215,7 +231,8 @@ final class LmdbTables implements SortedTables {
                 hasRow = cursor.next();
             }
         } catch (CorruptShardException _) {
-            // The validator says what is wrong.
+            // Ignore the error. The validator reads the same pages next, and describes the problem
+            // more precisely.
         }
     }
 
@@ -266,7 +283,8 @@ final class LmdbTables implements SortedTables {
             other.file = own;
             mapBytes = other.mapBytes;
         });
-        // A compaction must not report success if its file cannot be read.
+        // Throw if the new file has no readable commit, so that the compaction does not report
+        // success.
         var _ = lastCommit();
     }
 
@@ -338,14 +356,16 @@ final class LmdbTables implements SortedTables {
                 StorageErrors.throwIfCorruption(e);
                 throw new IOException("LMDB could not commit", e);
             } finally {
-                // A commit that reports a failure may still have taken effect.
+                // Publish the last commit even after an error, because a commit that reports a
+                // failure may still have taken effect.
                 showLastCommit();
             }
         }
     }
 
     private void writeOnce(Consumer<WriteTransaction> changes) {
-        // The changes read mostly the same pages through this view, so each is checked only once.
+        // Load the transaction's pages through the COMMIT view. The changes read mostly the same
+        // pages through it, so each page's residency is checked only once.
         LmdbView view = view(Reader.COMMIT);
         view.lock();
         try {
@@ -366,7 +386,11 @@ final class LmdbTables implements SortedTables {
         }
     }
 
-    /** LMDB may read any part of it. It can be long, so it is not walked for every transaction. */
+    /**
+     * Loads LMDB's list of free pages, because a commit may read any part of it, and an unreadable
+     * page would crash the process. The list can be long, so it is walked at most once a second,
+     * and not for every transaction.
+     */
     private void loadFreeList(PinnedCommit last, TreeCursor.Residency loader) {
         if (System.nanoTime() - freeListDueNanos >= 0) {
             last.loadFreeList(loader);
@@ -451,7 +475,8 @@ final class LmdbTables implements SortedTables {
             try {
                 file.env().setMapSize(bytes);
             } catch (LmdbException e) {
-                fail(e); // LMDB has already given up its old map
+                // LMDB has already unmapped its old map, so the tables cannot be used any more.
+                fail(e);
                 throw e;
             }
             mapBytes = bytes;

@@ -23,7 +23,10 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
     private UpcomingReads upcoming = UpcomingReads.NONE;
     private @Nullable PinnedCommit commit;
 
-    /** Consecutive reads often need the same leaf of the checksums. */
+    /**
+     * One cursor serves all reads of the checksums, because consecutive reads often need the same
+     * leaf, and can then skip the search from the root.
+     */
     private @Nullable TreeCursor checksumCursor;
 
     /** Creates a closed view. */
@@ -113,8 +116,10 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
         UpcomingReads reads = upcoming;
         if (!reads.equals(UpcomingReads.NONE)) {
             cache.request(address, bytes);
-            upcoming = UpcomingReads.NONE; // they may read this view themselves
-            new BatchPrefetcher(from, cache).run(reads);
+            // Producing the upcoming reads may itself read this view, which must not start a nested
+            // prefetch.
+            upcoming = UpcomingReads.NONE;
+            new Rehearsal(from, cache).run(reads);
             upcoming = reads;
         }
         cache.load(from, address, bytes);
@@ -158,7 +163,10 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
         cache = other;
     }
 
-    /** Another map may take the same addresses. The view must be locked. */
+    /**
+     * Forgets which pages were in memory, because a new map may take the addresses of the old one.
+     * The view must be locked.
+     */
     void onUnmapped() {
         cache.forget();
     }

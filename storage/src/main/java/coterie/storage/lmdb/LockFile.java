@@ -18,8 +18,9 @@ final class LockFile {
     private LockFile() {}
 
     /**
-     * Writes the one page that LMDB uses, which it would leave sparse. A full disk is then an
-     * exception, and a bad sector is not read. LMDB initializes the contents.
+     * Writes the one page of the lock file that LMDB uses, and would otherwise leave sparse. A full
+     * disk then causes an exception here, and not a crash in LMDB's memory map. Overwriting the
+     * whole page also avoids reading a bad sector. LMDB initializes the contents.
      */
     static void allocate(Path directory) throws IOException {
         Files.write(

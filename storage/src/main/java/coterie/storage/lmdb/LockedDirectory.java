@@ -314,7 +314,10 @@ public final class LockedDirectory implements AutoCloseable {
         DurableFile.syncDirectory(directory);
     }
 
-    /** Gives an assigned directory a new id, with which it may take over. */
+    /**
+     * Gives an assigned directory a new id, so that it may replace the directory that the cluster
+     * has recorded for its member.
+     */
     public void renewId() throws IOException {
         DirectoryLabel old = label();
         DirectoryLabel renewed =

@@ -41,7 +41,10 @@ final class MappedMemory {
     private static final int PROT_READ_WRITE = 3;
     private static final int MAP_PRIVATE_FIXED_ANONYMOUS = 0x32;
 
-    /** Linux ignores what exceeds the device's read-ahead size, which is this by default. */
+    /**
+     * The most that one request asks the kernel to load. Linux ignores the part of a request that
+     * exceeds the device's read-ahead size, and this is the default of that size.
+     */
     private static final int MAX_REQUEST_BYTES = 128 << 10;
 
     /** The operating system's page size. */
@@ -127,7 +130,8 @@ final class MappedMemory {
      * only begin to read it.
      */
     static boolean tryLoad(long address, long bytes) {
-        // Otherwise the pages would be read one after another.
+        // Request the whole range first, because MADV_POPULATE_READ alone would read its pages one
+        // after another.
         if (bytes > PAGE_BYTES || !IS_LINUX) {
             startLoading(address, bytes);
         }
@@ -154,7 +158,10 @@ final class MappedMemory {
         }
     }
 
-    /** Where this process has mapped a file, or those in a directory. Only Linux tells. */
+    /**
+     * Returns the ranges at which this process has mapped a file, or the files in a directory. The
+     * list is empty on systems other than Linux.
+     */
     static List<MemorySegment> mapsOf(Path path) throws IOException {
         Path maps = Path.of("/proc/self/maps");
         if (!IS_LINUX || !Files.isReadable(maps)) {
@@ -184,7 +191,10 @@ final class MappedMemory {
         }
     }
 
-    /** Puts zeros that belong to no file in the place of a map. If that fails, the map stays. */
+    /**
+     * Replaces a file's map with zeroed anonymous memory at the same address. If that fails, the
+     * file stays mapped.
+     */
     static void replaceWithPrivateMemory(MemorySegment map) {
         try {
             long _ =

@@ -58,7 +58,8 @@ final class MarkFile implements MarkStore {
         } catch (NoSuchFileException _) {
             return new byte[0];
         } catch (IOException e) {
-            // Without its mark, the log would count as corrupt.
+            // Fail the start instead of reporting no mark. The error may be temporary, and without
+            // its mark, an intact log would count as corrupt.
             throw new UncheckedIOException(e);
         }
     }
@@ -72,12 +73,13 @@ final class MarkFile implements MarkStore {
         }
     }
 
-    /** Gives up a mark in a bad sector. */
+    /** Deletes the mark if it lies in a bad sector, so that the shard can open without it. */
     void deleteIfUnreadable() throws IOException {
         try {
             var _ = read();
         } catch (UncheckedIOException e) {
-            // A failure to open the file says nothing about its sectors.
+            // A FileSystemException means that the file could not be opened, for example for lack
+            // of permission. Its sectors may be intact, so it is kept.
             if (!(e.getCause() instanceof FileSystemException)) {
                 Files.delete(directory.resolve(FILE_NAME));
             }
@@ -110,7 +112,8 @@ final class MarkFile implements MarkStore {
                         sync();
                     }
                 } catch (IOException _) {
-                    // The file is closed, or the log's own sync will report the disk.
+                    // Ignore the error. Either the file was closed, or the disk is failing, which
+                    // the next sync of the log reports.
                 }
                 isSyncScheduled.set(false);
                 scheduleSync();

@@ -149,7 +149,8 @@ public final class NativeCode {
         } catch (LinkageError e) {
             throw new IOException("native code cannot be loaded from " + directory, e);
         }
-        // Code that is evicted and cannot be read again would crash the process.
+        // Lock the libraries in memory. If the kernel evicted their code and the disk then failed,
+        // the next call into them would crash the process.
         MappedMemory.mapsOf(directory).forEach(MappedMemory::keepResident);
     }
 

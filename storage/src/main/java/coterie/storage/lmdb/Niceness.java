@@ -11,8 +11,8 @@ import java.lang.foreign.ValueLayout;
 final class Niceness {
 
     /**
-     * Gives a fifth of a normal thread's CPU share. A thread that gets less could fall behind, or
-     * keep the whole JVM waiting for a safepoint.
+     * This niceness gives a thread a fifth of a normal thread's CPU share. With less, flushes could
+     * fall behind, or the thread could keep the whole JVM waiting for a safepoint.
      */
     static final int BACKGROUND_NICENESS = 7;
 

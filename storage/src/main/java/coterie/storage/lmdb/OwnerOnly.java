@@ -25,7 +25,10 @@ public final class OwnerOnly {
     private static final FileAttribute<?> FILE = permissions("rw-------");
     static final FileAttribute<?> DIRECTORY = permissions("rwx------");
 
-    /** Unlike the POSIX view, this keeps the setgid bit of a volume. */
+    /**
+     * The attribute through which modes are changed. The POSIX view would clear the setgid bit of a
+     * volume's directory, and this one keeps it.
+     */
     private static final String MODE = "unix:mode";
 
     private static final int GROUP = 0070;

@@ -96,7 +96,8 @@ final class PageValidator {
                                     .replace("\0", ""),
                             Tree.decode(page.inlineValue(node), 0, 0));
                 });
-        // An older release has fewer tables, and a newer one may have more.
+        // Accept missing tables, as an older release leaves them, or extra tables from a newer one.
+        // Both together mean that a name is corrupt.
         List<String> known = Arrays.stream(ShardTable.values()).map(ShardTable::tableName).toList();
         require(
                 known.containsAll(tables.keySet()) || tables.keySet().containsAll(known),
@@ -120,7 +121,8 @@ final class PageValidator {
                 freeList,
                 (page, node) -> {
                     checkValue(page, node);
-                    // LMDB may have freed millions of pages that a corrupt header claimed.
+                    // Cap the size at what a file of this length can need. If LMDB freed a value
+                    // with a corrupt header, the list may claim millions of pages.
                     int bytes = (int) Math.min(page.valueBytes(node), lastPage * Long.BYTES);
                     ByteBuffer list =
                             page.flags(node) == 0
@@ -146,7 +148,8 @@ final class PageValidator {
         for (int i = 1; i < freePages.length; i++) {
             require(freePages[i] != freePages[i - 1], "a page is listed as free twice");
         }
-        // LMDB does not write a page that it allocates and frees in one transaction.
+        // The file may end before its last page, because LMDB does not write a page that it
+        // allocates and frees in one transaction. Any other missing page means truncation.
         for (long page = file.size() / pageBytes; page <= lastPage; page++) {
             require(Arrays.binarySearch(freePages, page) >= 0, "it is truncated");
         }
@@ -177,7 +180,7 @@ final class PageValidator {
                     count * pageBytes >= LmdbPage.HEADER_BYTES + page.valueBytes(node)
                             && first + count - 1 <= lastPage,
                     "has a value of a wrong length");
-            // Finds unreadable sectors.
+            // Read the whole value, so that an unreadable sector is found by this check.
             long end = first * pageBytes + LmdbPage.HEADER_BYTES + page.valueBytes(node);
             for (long offset = first * pageBytes; offset < end; offset += READ_BYTES) {
                 var _ = read(offset, (int) Math.min(READ_BYTES, end - offset));
@@ -288,7 +291,8 @@ final class PageValidator {
                 require(file.read(bytes, offset + bytes.position()) >= 0, "it is truncated");
             }
         } catch (ClosedChannelException e) {
-            throw new UncheckedIOException(e); // an interrupt says nothing about the disk
+            // An interrupt has closed the channel. That must not count as corruption.
+            throw new UncheckedIOException(e);
         } catch (IOException e) {
             throw DataFile.unreadable(offset, e);
         }

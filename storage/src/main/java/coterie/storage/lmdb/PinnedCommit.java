@@ -66,7 +66,8 @@ final class PinnedCommit {
         try (Cursor<ByteBuffer> cursor = catalogue.openCursor(transaction)) {
             page.require(
                     trees.size() == TABLES.size() && cursor.first(), "does not describe tables");
-            // LMDB reveals the address of a key, but not that of its map.
+            // LMDB does not reveal the address of its map. Derive it from the address of the
+            // catalogue's first key, whose offset in the file is known.
             pages =
                     new MappedPages(
                             MappedMemory.addressOf(cursor.key()) - page.keyOffset(0) - offset,
@@ -127,8 +128,9 @@ final class PinnedCommit {
 
     /**
      * Returns the size of the free pages that LMDB cannot reuse while an earlier commit is pinned.
-     * Its list has a row for each commit that freed pages, which begins with their number. Only the
-     * rows before the pinned commit are reusable, and they only get fewer, so these are counted.
+     * LMDB's free list has a row for each commit that freed pages, which begins with the number of
+     * those pages. Only the rows from before the pinned commit are reusable. This method counts
+     * those and subtracts them, because they get fewer while the other rows keep growing.
      */
     long bytesHeldBy(long pinnedId, TreeCursor.Residency loader) {
         long reusablePages = 0;

@@ -29,8 +29,9 @@ final class Prefetcher {
     static final int MAX_QUEUED_READS = 16_384;
 
     /**
-     * Each attempt loads at least one row: the record, or the hint for one member. If pages are
-     * evicted as fast as they are loaded, the last attempt waits for the disk.
+     * The attempts after which a read blocks the event loop. Each attempt loads at least one row:
+     * the record, or the hint for one member. If pages are evicted as fast as they are loaded, the
+     * read would otherwise never finish.
      */
     static final int MAX_ATTEMPTS = 32;
 
@@ -76,7 +77,8 @@ final class Prefetcher {
         } catch (WouldBlockException obstacle) {
             Runnable load =
                     () -> {
-                        // After an error, the blocking read meets it again, and reports it.
+                        // If the load fails, make the next attempt a blocking read, which meets the
+                        // same error and reports it.
                         int next = tryAwait(obstacle) ? attempts + 1 : MAX_ATTEMPTS;
                         mailbox.post(() -> attempt(read, listener, next));
                     };

@@ -34,6 +34,7 @@ final class ProbeFile implements AutoCloseable {
             channel.write(buffer.clear().putLong(0, startNanos), 0);
             channel.force(false);
         } catch (IOException e) {
+            // Report a failure only if the write or the sync failed, and not for lack of space.
             // Opening also fails for reasons other than the disk, such as the limit on open files.
             hasFailed = channel != null && !StorageErrors.isNoSpace(e);
         }
@@ -47,7 +48,7 @@ final class ProbeFile implements AutoCloseable {
                 channel.close();
             }
         } catch (IOException _) {
-            // The file holds no data.
+            // Ignore the error, because the file holds no data that could be lost.
         }
     }
 }

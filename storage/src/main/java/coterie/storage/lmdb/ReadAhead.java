@@ -9,7 +9,10 @@ import java.util.SequencedMap;
  */
 final class ReadAhead {
 
-    /** Enough to keep an SSD busy, and few enough that a client's read does not wait long. */
+    /**
+     * The most pages that a scan loads ahead. That keeps an SSD busy, and is few enough that a
+     * client's read does not wait long behind them.
+     */
     static final int MAX_PAGES = 64;
 
     /** A scan loads nothing ahead until it has passed this many leaves or large values. */
@@ -17,7 +20,10 @@ final class ReadAhead {
 
     private static final int MAX_SCANS = 32;
 
-    /** After this many moves without a wait, the data seems to be in memory. */
+    /**
+     * A view stops reading ahead after this many moves without a wait for the disk, because its
+     * data then seems to be in memory.
+     */
     private static final int MOVES_AFTER_WAIT = 16 * MAX_PAGES;
 
     /** How far a scan has come, and how much it has requested beyond that. */
@@ -39,7 +45,10 @@ final class ReadAhead {
         }
     }
 
-    /** By their current leaf, because a long scan takes a new cursor for each of its steps. */
+    /**
+     * The recent scans, by their current leaf. A long scan takes a new cursor for each of its
+     * steps, so its progress cannot be kept in the cursor.
+     */
     private final SequencedMap<Long, Progress> scans = new LinkedHashMap<>();
 
     private int remainingMoves;
@@ -60,7 +69,8 @@ final class ReadAhead {
         } else {
             scan = new Progress(direction);
         }
-        // A seek looks at the leaf before its own, and must not make the scan begin again.
+        // A seek also visits the leaf before its target, and then looks like a new scan that
+        // arrives here. Keep the progress of the longer scan, or its read-ahead would restart.
         Progress known = scans.get(cursor.leaf());
         if (known != null && known.leaves > scan.leaves) {
             return;
@@ -69,7 +79,8 @@ final class ReadAhead {
         int window = scan.isLongAfterMove() ? scan.leaves : 0;
         scan.leaves = Math.min(MAX_PAGES, scan.leaves + 1);
         scan.leavesAhead = Math.max(0, scan.leavesAhead - 1);
-        // Requests come in batches, so that pages which are adjacent in the file share one.
+        // Request more leaves only when half of the window is used up. Leaves that are adjacent in
+        // the file can then share one system call.
         if (scan.leavesAhead <= window / 2) {
             cursor.requestLeaves(direction, scan.leavesAhead, window);
             scan.leavesAhead = window;

@@ -3,10 +3,10 @@ package coterie.storage.lmdb;
 import java.nio.ByteBuffer;
 
 /**
- * Asks the operating system whether pages are in memory, which costs more than to search them. It
- * remembers each for a moment, because a page that has just been read is among the last to be
- * evicted. An absent page suggests that memory is short, so all are then checked again. Not
- * thread-safe.
+ * Asks the operating system whether pages are in memory. The system call costs more than searching
+ * a page, so a positive result is cached for up to a second: a page that has just been read is
+ * among the last to be evicted. An absent page suggests that memory is short, and clears the cache.
+ * Not thread-safe.
  */
 final class ResidentPages {
 
@@ -15,7 +15,7 @@ final class ResidentPages {
     /** Enough for 1 GiB of adjacent pages. */
     static final int MANY_SLOTS = 4_096;
 
-    /** For a reader that seldom returns to a leaf. */
+    /** The cache size for a reader that seldom returns to a leaf. */
     static final int FEW_SLOTS = 128;
 
     private final ByteBuffer scratch = ByteBuffer.allocateDirect(256);
@@ -31,8 +31,9 @@ final class ResidentPages {
     private long period;
 
     /**
-     * @param checksGroups whether one call may vouch for 64 pages if all are in memory. That saves
-     *     most calls, but a page that is not read may be evicted sooner.
+     * @param checksGroups whether one system call may mark 64 pages as resident if all are in
+     *     memory. That saves most calls, but those of the pages that nobody reads may be evicted
+     *     while they are still marked.
      */
     ResidentPages(int slots, boolean checksGroups) {
         this.checksGroups = checksGroups && MappedMemory.CAN_CHECK_RESIDENCY;
@@ -41,7 +42,9 @@ final class ResidentPages {
         residentBits = new long[slots];
     }
 
-    /** Call this before each series of questions. */
+    /**
+     * Expires the cached results if their period has ended. Call this before each series of checks.
+     */
     void setTime(long nanos) {
         if (nanos / VALID_NANOS != period) {
             period = nanos / VALID_NANOS;
@@ -80,7 +83,8 @@ final class ResidentPages {
     }
 
     private boolean check(long address, long bytes) {
-        // Without mincore, only readers that may wait get here.
+        // Without mincore, load the pages instead of checking them. That may block, but all reads
+        // then go through views that are allowed to wait for the disk.
         boolean isResident =
                 MappedMemory.CAN_CHECK_RESIDENCY
                         ? MappedMemory.isResident(address, bytes, scratch, scratchAddress)

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResidentView implements SortedTables.View {
 
-    /** Other threads hold it only to replace the commit. */
+    /**
+     * The event loop holds this lock while the view is open. Other threads hold it only to replace
+     * the commit, so the event loop never waits for the disk behind them.
+     */
     private final ReentrantLock lock = new ReentrantLock();
 
     private final ResidentPages residentPages = new ResidentPages(ResidentPages.MANY_SLOTS, false);
@@ -55,7 +58,9 @@ final class ResidentView implements SortedTables.View {
             commit = next;
             isSuspended = suspends;
             if (next == null) {
-                residentPages.forget(); // another map may take the same addresses
+                // A new map may take the addresses of the old one, so forget which pages were in
+                // memory.
+                residentPages.forget();
             }
         } finally {
             lock.unlock();
@@ -84,7 +89,10 @@ final class ResidentView implements SortedTables.View {
         return blockingReads.sum();
     }
 
-    /** Opens the view, unless it would be the blocking one. */
+    /**
+     * Opens the view on the published commit. Returns false if there is none, so that the caller
+     * must use the blocking view.
+     */
     @SuppressWarnings("LockNotBeforeTry") // close() unlocks
     boolean tryOpen() {
         lock.lock();

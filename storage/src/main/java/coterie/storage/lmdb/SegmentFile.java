@@ -73,7 +73,10 @@ final class SegmentFile implements Segment {
         }
     }
 
-    /** Rewrites the segments of a closed log in place, and fails if the disk rejects that. */
+    /**
+     * Rewrites the segments of a closed log in place, and throws if the disk fails a write or a
+     * sync.
+     */
     static void requireWritable(Path dir) throws IOException {
         List<Segment> segments = openAll(dir);
         try {

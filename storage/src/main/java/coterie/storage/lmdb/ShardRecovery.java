@@ -11,7 +11,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the files of a stopped shard fit for the next start: it opens them on trial, and salvages
+ * Recovers the files of a stopped shard for the next start: it tries to open them, and salvages
  * them if they are corrupt. One thread at a time may use it, and any may ask for the {@link
  * #problem}.
  */
@@ -46,7 +46,11 @@ public final class ShardRecovery {
         this.needsScrub = !Files.notExists(directory.resolve(FileSalvage.UNSCRUBBED_NAME));
     }
 
-    /** A check of all rows could outlast a start-up probe, so it is left to {@link #attempt}. */
+    /**
+     * Throws if the shard needs a check of all rows, so that the node starts with a placeholder.
+     * The check could take longer than an orchestrator's start-up probe allows, so it is left to
+     * {@link #attempt}.
+     */
     void deferLongCheck() {
         isOnlySuspect = StartCounter.isSuspect(directory);
         if (isOnlySuspect) {
@@ -76,7 +80,8 @@ public final class ShardRecovery {
     /**
      * Closes the stopped shard, and recovers its files. Blocks, and can be interrupted.
      *
-     * @param isLasting whether so many attempts have failed that read errors are bad sectors
+     * @param isLasting whether so many attempts have failed that read errors count as bad sectors,
+     *     and no longer as temporary
      * @throws IOException with a message for the operator, if it must be tried again
      */
     public void attempt(ToLongFunction<byte[]> registerExpiry, boolean isLasting)
@@ -116,7 +121,11 @@ public final class ShardRecovery {
         return corruption != null && !corruption.isReadError() && !isOnlySuspect;
     }
 
-    /** Also writes to the tables and the log, so that a lasting fault causes no restart. */
+    /**
+     * Opens and closes the shard, and returns false if it must be salvaged. The trial also writes
+     * to the tables and the log. Otherwise a disk that fails only writes would pass, and the node
+     * would restart just to stop the shard again.
+     */
     private boolean opensOnTrial(boolean isLasting) throws IOException {
         try {
             LmdbShard trial = opener.open();
@@ -141,7 +150,7 @@ public final class ShardRecovery {
 
     public void onScrubbed() {
         needsScrub = false;
-        // A file that remains only causes another scrub.
+        // Ignore a failure. If the file remains, the next start only scrubs the shard again.
         boolean _ = directory.resolve(FileSalvage.UNSCRUBBED_NAME).toFile().delete();
     }
 

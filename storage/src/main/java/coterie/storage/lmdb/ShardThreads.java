@@ -249,7 +249,8 @@ final class ShardThreads implements EngineRuntime {
                 mailbox.post(() -> listener.accept(probe));
             });
         } catch (RejectedExecutionException _) {
-            // The shard is closed, which says nothing about its disk.
+            // The shard is closed, so the probe cannot run. Report no failure, because the disk may
+            // be healthy.
             mailbox.post(() -> listener.accept(new DiskProbe(0, false)));
         }
     }
@@ -268,7 +269,8 @@ final class ShardThreads implements EngineRuntime {
             });
             return true;
         } catch (RejectedExecutionException _) {
-            // An earlier task on the scan thread may already have taken the urgent read.
+            // The executor rejected the task, but an earlier task may already have taken the urgent
+            // read from its queue. It then runs, and must count as submitted.
             return isUrgent && !urgentReads.remove(task);
         }
     }

@@ -28,7 +28,10 @@ final class StartCounter {
         return failedStarts;
     }
 
-    /** A start that reports an I/O error has not crashed, and does not count. */
+    /**
+     * Takes back the count of a start that ended with an error. Only starts that crashed the
+     * process should lead to a check of the whole shard.
+     */
     void cancelStart(int failedStarts) {
         write(failedStarts);
     }
@@ -56,13 +59,15 @@ final class StartCounter {
     }
 
     private void write(int count) {
-        // A whole page replaces a bad sector without reading it.
+        // Write a whole page. For a partial write, the kernel would first read the page, which
+        // fails if its sector is bad.
         byte[] page = new byte[MappedMemory.PAGE_BYTES];
         page[0] = (byte) count;
         try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
             out.write(page);
         } catch (IOException _) {
-            // The count only selects what a start validates.
+            // Ignore the error, so that the shard can start on a full disk. The count only selects
+            // how much a start validates.
         }
     }
 }

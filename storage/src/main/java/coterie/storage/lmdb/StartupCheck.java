@@ -20,8 +20,10 @@ final class StartupCheck {
     private StartupCheck() {}
 
     /**
-     * A directory of 0.4.0 or earlier has no mark, so copying it over a newer one leaves that one's
-     * mark. The intact data would then count as having gone back in time, and be given up.
+     * Rejects a data file of release 0.4.0 or earlier that lies beside a newer release's mark.
+     * Those releases wrote no mark, so restoring their directory over a newer one leaves the newer
+     * mark in place. The intact file would then count as rolled back, and a salvage would discard
+     * its rows.
      */
     static void rejectLeftoverMark(Path directory) throws IOException {
         Path path = directory.resolve(LmdbTables.FILE_NAME);
@@ -52,13 +54,15 @@ final class StartupCheck {
             }
             return;
         }
-        // Nothing is written, but a missing permission is reported with the file's name.
+        // Open the file for writing, although nothing is written. A missing permission then fails
+        // here, with the file's name, and not later in LMDB.
         try (FileChannel file =
                 FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             PageValidator pages = new PageValidator(file);
             pages.checkFreeList();
             for (ShardTable table : ShardTable.values()) {
-                // A start reads and replaces all saved trees anyway.
+                // Always validate all of the saved Merkle trees, because every start reads and
+                // replaces them.
                 boolean isWhole = isSuspect || table == ShardTable.TREES;
                 var _ =
                         pages.check(

@@ -25,7 +25,10 @@ final class TreeCursor implements SortedTables.Cursor {
     private static final boolean IS_BIG_ENDIAN = ByteOrder.nativeOrder() == ByteOrder.BIG_ENDIAN;
 
     interface Residency {
-        /** Returns only if the memory can be read without the disk. It begins with a page. */
+        /**
+         * Makes sure that a range, which begins at a page boundary, can be read without waiting for
+         * the disk. It either loads the range or throws.
+         */
         void require(long address, int bytes);
 
         /** Begins to load memory that a scan will need. */
@@ -110,7 +113,8 @@ final class TreeCursor implements SortedTables.Cursor {
                 // The first node of a branch has no key.
                 enterChild(firstNode(1, key, false) - 1);
             }
-            // Searches for ascending keys are a scan too, such as those for a scan's checksums.
+            // Searches for ascending keys, such as those for a scan's checksums, move from leaf to
+            // leaf like a scan. Let them read ahead too.
             if (readAhead != null
                     && previous != null
                     && parent != null
@@ -182,7 +186,7 @@ final class TreeCursor implements SortedTables.Cursor {
                 }
             }
         } catch (CorruptShardException _) {
-            // The scan reports it, if it gets that far.
+            // Stop reading ahead. The scan reports the corruption, if it gets that far.
         }
         request(first, count * pages.pageBytes());
     }
@@ -242,7 +246,7 @@ final class TreeCursor implements SortedTables.Cursor {
                 }
             }
         } catch (CorruptShardException _) {
-            // The scan reports it, if it gets that far.
+            // Stop reading ahead. The scan reports the corruption, if it gets that far.
         }
         return count;
     }
@@ -401,8 +405,9 @@ final class TreeCursor implements SortedTables.Cursor {
     }
 
     /**
-     * A write over a large value frees as many pages as its header says, so a value with a corrupt
-     * header cannot be repaired in place.
+     * Reads a large value's pages, and throws if their header is corrupt. When LMDB overwrites such
+     * a value, it frees as many pages as the header says, which could include pages in use. The
+     * value therefore cannot be repaired in place.
      */
     private ByteBuffer overflowPages(int valueBytes) {
         if (lastStep != 0 && readAhead != null) {

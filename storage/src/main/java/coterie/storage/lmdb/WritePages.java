@@ -25,11 +25,16 @@ final class WritePages {
     /** For each checked page, a lower bound on the bytes of the rows that it still has. */
     private final Map<Long, Long> keptBytes = new HashMap<>();
 
-    /** The pages whose neighbours are loaded. */
+    /**
+     * The pages whose neighbours are already loaded, so that further removals from them need not
+     * load those again.
+     */
     private final Set<Long> surrounded = new HashSet<>();
 
     /**
-     * The leaves whose rows or bounds a refill may have changed, so that their keys lead elsewhere.
+     * The leaves with which LMDB may have exchanged rows while it refilled another leaf. A key that
+     * the last commit has in one of them may now be in an adjacent leaf, so a change there loads
+     * its neighbours too.
      */
     private final Set<Long> neighbours = new HashSet<>();
 
@@ -42,14 +47,17 @@ final class WritePages {
 
     void beforePut(byte[] key) {
         var _ = find(key);
-        keptBytes.put(cursor.leaf(), 0L); // it may shrink or split
+        // The put may shrink or split the leaf, so assume from now on that any removal makes LMDB
+        // refill it.
+        keptBytes.put(cursor.leaf(), 0L);
     }
 
     void beforeRemove(byte[] key) {
         boolean isFound = find(key);
         Branch parent = cursor.parent();
         long bytes = keptBytes.merge(cursor.leaf(), isFound ? -cursor.rowBytes() : 0, Long::sum);
-        // After a removal, LMDB moves to the next row, which may be below another branch.
+        // Load the neighbours if LMDB may refill this leaf. Also load them for a branch's last
+        // leaf: after a removal, LMDB moves to the next row, which may be below another branch.
         if (parent != null && (bytes < minLeafBytes || parent.index() == parent.size() - 1)) {
             surround();
         }
@@ -112,7 +120,10 @@ final class WritePages {
         }
     }
 
-    /** Merged leaves can make LMDB refill their branches, for which it reads their lowest keys. */
+    /**
+     * Loads the branches beside those above a leaf. After merging leaves, LMDB may refill their
+     * branch from an adjacent one, and reads the lowest keys below both to do so.
+     */
     private void loadAdjacentBranches(@Nullable Branch lowest) {
         for (Branch branch = lowest;
                 branch != null && surrounded.add(branch.number());

@@ -28,8 +28,8 @@ public final class CommitLog implements AutoCloseable {
     public static final long DEFAULT_SPARE_BYTES = 64L << 20;
 
     /**
-     * The size of the spare segments that an idle shard keeps, because deletes on a full disk need
-     * a log too.
+     * The size of the spare segments that an idle shard keeps. If the disk fills up, the log cannot
+     * create segments, and deletes still have to be logged.
      */
     public static final long IDLE_SPARE_BYTES = 16L << 20;
 
@@ -105,12 +105,15 @@ public final class CommitLog implements AutoCloseable {
         return markAtStart != null || !segments.isEmpty();
     }
 
-    /** See {@link LogMark}. Thread-safe. */
+    /** Whether the shard may hold a record with N = 1; see {@link LogMark}. Thread-safe. */
     public boolean hasSingleCopyRecords() {
         return hasSingleCopyRecords;
     }
 
-    /** Takes effect with the next append or release. */
+    /**
+     * Sets whether the shard may hold a record with N = 1. The next append or release stores that
+     * in the mark.
+     */
     public void setHasSingleCopyRecords(boolean hasAny) {
         hasSingleCopyRecords = hasAny;
         if (hasAny) {
@@ -118,12 +121,15 @@ public final class CommitLog implements AutoCloseable {
         }
     }
 
-    /** Whether that was true at any time in this run. */
+    /** Whether the shard may have held a record with N = 1 at any time in this run. */
     public boolean hasHadSingleCopyRecords() {
         return hasHadSingleCopyRecords;
     }
 
-    /** Durably records that the tables hold all entries, of which the last has this number. */
+    /**
+     * Writes and syncs a mark that says that the tables hold all entries up to this number. The
+     * shard calls this at start-up and at a clean shutdown.
+     */
     public void resetMark(long number, boolean hasAnySingleCopyRecord) {
         markedSynced = number;
         markedReleased = number;
@@ -139,14 +145,15 @@ public final class CommitLog implements AutoCloseable {
                 markStore.sync();
             }
         } catch (IOException _) {
-            // A full disk must not prevent a start or a delete. An older mark is still true, and
-            // the next entry tries again.
+            // Ignore the failure, because a full disk must not prevent a start or a delete. The
+            // previous mark only understates the shard's progress, and the next append writes the
+            // mark again.
         }
     }
 
     /**
-     * Recovery needs only the tail's entries, so the other segments may be deleted if the disk is
-     * full.
+     * Marks only the segments that hold the tail's entries as in use. The replay needs no others,
+     * so it may delete them if it finds the disk full.
      */
     private LogTail retainOnly(LogTail tail) {
         tail.locations()

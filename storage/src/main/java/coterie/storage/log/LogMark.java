@@ -5,13 +5,16 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a shard is known to have come, stored apart from its log and its tables. It is written
- * after the events that it records, so a crash may leave it behind them, but never ahead.
+ * The progress of a shard, stored apart from its log and its tables, so that a start can tell
+ * whether either has lost data. The mark is written after the events that it records, so after a
+ * crash it may understate the progress, but never overstates it.
  *
- * @param synced the log has held all entries up to this number, so a missing one is lost and not
- *     torn
- * @param released the tables have held all entries up to this number
- * @param hasSingleCopyRecords whether any record has N = 1, which unreadable tables could not tell
+ * @param synced all entries up to this number were synced, so a missing one was lost by the disk,
+ *     and not torn by a crash
+ * @param released the tables have held all entries up to this number, so tables at an earlier
+ *     commit are rolled back
+ * @param hasSingleCopyRecords whether any record has N = 1. If the tables become unreadable, this
+ *     still tells whether the shard may have held the only copy of a key
  */
 public record LogMark(long synced, long released, boolean hasSingleCopyRecords) {
 
@@ -19,8 +22,8 @@ public record LogMark(long synced, long released, boolean hasSingleCopyRecords) 
     private static final int COPY_BYTES = FIELD_BYTES + Integer.BYTES;
 
     /**
-     * There are two copies, because the kernel may write the page to the disk in the middle of an
-     * update.
+     * The mark is stored twice. The kernel may write its page to the disk in the middle of an
+     * update, and one copy is then still intact.
      */
     public static final int BYTES = 2 * COPY_BYTES;
 

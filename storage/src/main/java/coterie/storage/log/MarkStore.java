@@ -8,7 +8,10 @@ public interface MarkStore extends AutoCloseable {
     /** Returns no bytes if the mark is missing or unreadable. */
     byte[] read();
 
-    /** Replaces the mark. It survives the process at once, and a power loss shortly afterwards. */
+    /**
+     * Replaces the mark without waiting for a sync. The new mark survives a crash of the process at
+     * once, and a power loss after a short delay.
+     */
     void write(byte[] mark) throws IOException;
 
     void sync() throws IOException;

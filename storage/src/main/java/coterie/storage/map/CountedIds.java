@@ -74,7 +74,10 @@ final class CountedIds {
         return isNew;
     }
 
-    /** The table's size is part of the hash, so that a client cannot choose ids that cluster. */
+    /**
+     * Returns the slot of an id, or the free slot for it. The table's size is part of the hash, so
+     * that a client cannot choose request ids that cluster and make reads slow.
+     */
     private int find(long high, long low) {
         int slot = 2 * (int) Math.unsignedMultiplyHigh(high * (slots.length + 1), slots.length / 2);
         while (slots[slot + 1] != 0 && (slots[slot] != high || slots[slot + 1] != low)) {

@@ -39,8 +39,9 @@ public final class CounterFolding {
     public static final long RETRY_WINDOW_MILLIS = 600_000;
 
     /**
-     * Keeping a few totals is cheaper than folding them. This limit exceeds any key's replica count
-     * in one region.
+     * A map with at most this many totals is not folded, because keeping them is cheaper. The limit
+     * exceeds any key's replica count in one region, since each replica keeps a total that cannot
+     * be folded.
      */
     public static final int MAX_UNFOLDED_TOTALS = 16;
 
@@ -86,7 +87,10 @@ public final class CounterFolding {
         return false;
     }
 
-    /** A plain value keeps no removal, and a deleted key is purged instead. */
+    /**
+     * Whether the map has enough idle counter removals for a fold to drop them. A key that now
+     * holds a plain value should keep none. A deleted key needs no fold, because it is purged.
+     */
     private static boolean hasSurplusRemovals(Siblings siblings, EntryCounts counts) {
         int maxCount = counts.entries() == 0 ? 0 : MAX_UNFOLDED_TOTALS;
         return counts.removals() > maxCount

@@ -26,8 +26,9 @@ import java.util.function.LongSupplier;
 public final class CounterRemovals {
 
     /**
-     * Only folding and purging free removals, and both wait for a member that is down. Beyond this
-     * many {@linkplain #idle idle} ones, the oldest give way.
+     * The most {@linkplain #idle idle} removals that a map keeps. Beyond it, a write drops the
+     * oldest. Only folding and purging free removals otherwise, and both wait while a member is
+     * down, so the map would grow without limit.
      */
     public static final int MAX_IDLE = MapUpdate.MAX_ENTRIES;
 
@@ -130,7 +131,8 @@ public final class CounterRemovals {
                 idle.add(sibling);
             }
         }
-        // The writer will not extend a share that it knows to be removed.
+        // Record no removal for the writer's own shares. A removal only corrects later versions of
+        // a share, and the writer will not extend a share that it has removed.
         added.keySet().removeIf(series -> series.actor().equals(writer.actor));
         idle.stream()
                 .sorted(Comparator.comparingLong(Sibling::writtenAtMillis))

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IdBlock {
 
-    /** An increment sends its whole block, so this bounds the message. */
+    /**
+     * The most ids in a block. An increment sends its whole block to the other replicas, so this
+     * bounds the size of that message.
+     */
     static final int MAX_IDS = 64;
 
     private static final int HASH_BYTES = Long.BYTES + Integer.BYTES;

@@ -9,8 +9,9 @@ public record IdSpace(int maxEntries, long maxBytes) {
     public static final int WARNING_PERCENT = 75;
 
     /**
-     * Ids that are spread over many counters take a block each. This many bytes of the space allow
-     * one, so that the maps from both sides of a network partition fit in a frame with their dots.
+     * A map may have one entry with request ids for each this many bytes of its space for ids. Ids
+     * that are spread over many counters take a block each. Without this limit, the maps from both
+     * sides of a network partition might not fit into one frame with their dots.
      */
     private static final int BYTES_PER_BLOCK = 28;
 
@@ -20,7 +21,10 @@ public record IdSpace(int maxEntries, long maxBytes) {
                 Math.max(2 * MapUpdate.MAX_ENTRIES, maxBytes / BYTES_PER_BLOCK), maxBytes);
     }
 
-    /** Expired entries do not count, because an update drops them if it needs their space. */
+    /**
+     * Whether the map's request ids nearly fill this space. Expired entries do not count, because
+     * an update drops them if it needs their space.
+     */
     public boolean isNearlyFull(Siblings siblings, long nowMillis) {
         return isNearlyFull(siblings) && isNearlyFull(siblings.withoutExpiredEntries(nowMillis));
     }

@@ -92,7 +92,10 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
                         .thenComparing(Identity::field)
                         .thenComparing(Identity::kind);
 
-        /** Keeps hash tables fast if a client's strings have equal hash codes. */
+        /**
+         * Lets a hash table keep colliding identities in a sorted tree, so that a client cannot
+         * slow it down with strings that have equal hash codes.
+         */
         @Override
         public int compareTo(Identity other) {
             return ORDER.compare(this, other);

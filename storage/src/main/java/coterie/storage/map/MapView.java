@@ -61,7 +61,8 @@ public record MapView(
     }
 
     private static int compareCodePoints(String first, String second) {
-        // The much faster order of UTF-16 differs only in that it puts surrogate pairs too early.
+        // String.compareTo is much faster, and differs from code point order only in that it sorts
+        // surrogate pairs too early. Its result is right if the earlier string has none.
         int order = first.compareTo(second);
         String earlier = order < 0 ? first : second;
         if (earlier.codePointCount(0, earlier.length()) == earlier.length()) {

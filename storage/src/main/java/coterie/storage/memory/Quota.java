@@ -72,10 +72,10 @@ public final class Quota {
     }
 
     /**
-     * Like {@link #acquire}, for memory. The largest legal request must succeed on the smallest
-     * node, where it exceeds a limit by itself, or with what it holds in other quotas. So while the
-     * other holders of this quota use less than a quarter of it, only a pool far beyond its limit
-     * rejects it.
+     * Like {@link #acquire}, for memory. The largest legal request must succeed even on the
+     * smallest node, where it exceeds a limit by itself, or together with what it holds in other
+     * quotas. While the other holders use less than a quarter of this quota, a request is therefore
+     * rejected only if the pool is far beyond its limit.
      *
      * @param heldBytes what the caller has reserved before
      */

@@ -29,10 +29,16 @@ public final class CollectionSegments {
     /** Must not change, or replicas of different releases would lose their common boundaries. */
     static final int MEAN_KEYS = 512;
 
-    /** Limits memory. Further boundaries are ignored, so segments grow. */
+    /**
+     * The limit on a shard's boundaries, which bounds their memory. Further boundaries are ignored,
+     * so segments grow longer.
+     */
     static final int MAX_BOUNDARIES = 1 << 18;
 
-    /** Limits how long a query delays writes. */
+    /**
+     * A query visits at most about this many segments, because it runs on the writer's thread, and
+     * writes wait for it.
+     */
     static final int MAX_SEGMENTS_PER_QUERY = 4_096;
 
     /** A place in storage order. A null key precedes all keys of its hash. */
@@ -170,7 +176,10 @@ public final class CollectionSegments {
                 : null;
     }
 
-    /** The segment is scanned after its next change, because a scan now would fail again. */
+    /**
+     * Discards the sum of the segment that holds a corrupt record. The segment is scanned again
+     * only after its next change, because a scan now would fail at the same record.
+     */
     public void onCorruptRecord(Key key) {
         Key end = endOfSegmentWith(key);
         if (end != null) {

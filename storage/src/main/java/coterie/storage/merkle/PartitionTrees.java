@@ -252,7 +252,10 @@ final class PartitionTrees {
         restore(leaves.snapshot());
     }
 
-    /** The snapshot's leaves must be empty and trusted here. */
+    /**
+     * Adds a snapshot's leaves to these trees. Those leaves must be empty and trusted beforehand,
+     * because the saved digests are added to the current ones.
+     */
     void restore(TreeSnapshot snapshot) {
         untrustedLeaves.or(snapshot.untrustedLeaves());
         for (TreeSnapshot.LeafDigest leaf : snapshot.digests()) {

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes a segment's sum from pages that another thread reads while writes continue. A page may
- * or may not include the writes since it was requested, so those replace its records.
+ * or may not include the writes since it was requested, so the scan remembers those writes, and
+ * uses them in place of the page's records for the same keys.
  */
 public final class SegmentScan {
     private final Key end;

@@ -19,7 +19,10 @@ public record TreeContribution(int replicaCount, VersionDigest digest) {
         return new TreeContribution(replicaCount, VersionDigest.of(key, siblings, replicaCount));
     }
 
-    /** A corrupt record's N is unknown, so it counts in the comparisons with all replicas. */
+    /**
+     * Returns the contribution of a corrupt record. Its N is unknown, so it gets the largest one,
+     * which makes the comparison with every other replica find the record.
+     */
     public static TreeContribution ofCorrupt(Key key) {
         return of(key, Siblings.LOST, MAX_REPLICA_COUNT);
     }

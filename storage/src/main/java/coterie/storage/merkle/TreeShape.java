@@ -20,13 +20,18 @@ public record TreeShape(Partitioner partitioner, int splits) {
     /** The number of children of an inner node in the base levels. */
     public static final int FAN_OUT = 16;
 
-    /** The number of children of a leaf that was split. More children would be wastefully small. */
+    /**
+     * The number of children of a leaf that was split. With more, each new leaf would cover so few
+     * records that its memory would be wasted.
+     */
     public static final int SPLIT_FAN_OUT = 4;
 
     /** The maximum number of leaves in a tree without splits. */
     public static final int MAX_BASE_LEAVES = 4_096;
 
-    /** Enough for a billion records in a partition. */
+    /**
+     * The limit on added levels, which gives enough leaves for a billion records in a partition.
+     */
     public static final int MAX_SPLITS = 6;
 
     static final int SPLIT_BITS = 2;

@@ -27,7 +27,11 @@ public final class BufferedRegisterRows implements RegisterRows {
     private final Function<Key, @Nullable ChangeIndex> changeIndexForKey;
     private final RegisterDigester digester;
 
-    /** An update reads a row before it changes it, so the trees need no second read. */
+    /**
+     * The key that was last read or written, whose row is cached. The Merkle trees need a row's
+     * previous contents, and an update reads a row before it changes it, so this saves a second
+     * read.
+     */
     private @Nullable Key lastKey;
 
     private RegisterRow lastRow = RegisterRow.Missing.MISSING;

@@ -83,8 +83,8 @@ public record SideTableSummary(
     }
 
     /**
-     * An unreadable row counts as the oldest possible hint, so that a hint scan reaches it and
-     * handles the corruption.
+     * Adds a row of the order index to its target's totals. An unreadable row counts as the oldest
+     * possible hint, so that a hint scan reaches it and handles the corruption.
      */
     private static void countHint(
             SortedMap<NodeId, HintBacklog> hints, NodeId target, ByteBuffer value, Rows rows) {

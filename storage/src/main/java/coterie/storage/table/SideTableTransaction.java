@@ -233,7 +233,10 @@ public final class SideTableTransaction {
         }
     }
 
-    /** An unreadable row was counted as a hint of size 0; see {@link SideTableSummary}. */
+    /**
+     * Removes a hint's row from the order index, and subtracts it from its target's totals. An
+     * unreadable row subtracts no bytes, because {@link SideTableSummary} counted it with size 0.
+     */
     private void removeOrderRow(NodeId target, long order) {
         byte[] key = RowKeys.hintOrder(target, order);
         ByteBuffer row = get(ShardTable.HINT_ORDER, key);

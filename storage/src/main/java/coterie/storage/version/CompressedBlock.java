@@ -26,10 +26,13 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class CompressedBlock {
-    /** Smaller values rarely save more than the headers take. */
+    /** A smaller value is not compressed, because that rarely saves more than the headers take. */
     static final int MIN_VALUE_BYTES = 256;
 
-    /** The slowest input of this size occupies an event loop for about 20 ms. */
+    /**
+     * A larger value is not compressed, because compression runs on an event loop. The slowest
+     * input of this size already occupies it for about 20 ms.
+     */
     static final int MAX_VALUE_BYTES = 1 << 20;
 
     private static final VarHandle INTS =
@@ -40,10 +43,16 @@ public final class CompressedBlock {
     private static final int HEADER_BYTES = 12;
     private static final int SAMPLE_BYTES = 128;
 
-    /** A sample of random bytes has 101 ± 4 distinct ones, and a sample of text fewer than 80. */
+    /**
+     * A value whose sample has more distinct bytes than this is not compressed. A sample of random
+     * bytes has 101 ± 4 distinct ones, and a sample of text fewer than 80.
+     */
     private static final int MAX_DISTINCT_BYTES = 86;
 
-    /** Creating a context takes longer than compressing a small value. */
+    /**
+     * Zstandard's contexts are pooled, because creating one takes longer than compressing a small
+     * value.
+     */
     private static final ContextPool<ZstdCompressCtx> COMPRESSORS =
             new ContextPool<>(() -> new ZstdCompressCtx().setLevel(LEVEL), ZstdCompressCtx::close);
 

@@ -70,8 +70,9 @@ record ExpiryMarker(
     }
 
     /**
-     * Stores the expiry plus 1 as the revision, so that replicas agree even if one has shortened
-     * it.
+     * Returns this marker sealed, which records that its expiry has passed. The revision is the
+     * expiry plus 1, so that replicas choose the same seal in a merge, even if only one of them has
+     * seen a marker that shortens the expiry.
      */
     Sibling sealed() {
         byte[] bytes = ((Content) sibling.value()).bytes();
@@ -84,14 +85,18 @@ record ExpiryMarker(
                 new Content(Content.MAP_ENTRY_TYPE, out.toBytes()));
     }
 
-    /** An expiry in the past takes effect when it is written. */
+    /**
+     * When this marker's period ends. That is its expiry, or just after its write time if the
+     * client set an expiry in the past.
+     */
     long endMillis() {
         return Math.max(expiresAtMillis, sibling.writtenAtMillis() + 1);
     }
 
     /**
-     * A marker yields to a shorter one that follows its origin. They meet if the shorter one's
-     * coordinator had only read this marker, or if 0.5.0 repeated an expiry concurrently.
+     * Returns this marker with the other's expiry, if the other marker was written to shorten it. A
+     * map holds both markers if the other's coordinator had only read this one without storing it,
+     * or if release 0.5.0 repeated an expiry concurrently.
      */
     ExpiryMarker shortenedBy(ExpiryMarker other) {
         return other.expiresAtMillis < expiresAtMillis

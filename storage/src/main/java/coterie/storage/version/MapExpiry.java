@@ -43,7 +43,7 @@ public final class MapExpiry {
         }
     }
 
-    /** The state that needs no clock: only sealed markers have passed. */
+    /** Returns the state without consulting a clock: only sealed markers count as passed. */
     public static MapExpiry of(List<Sibling> siblings) {
         if (!hasMarkers(siblings)) {
             return NONE;
@@ -81,7 +81,11 @@ public final class MapExpiry {
         return false;
     }
 
-    /** The state at this time. A slow clock does not join two generations. */
+    /**
+     * Returns the state at this time, or at the start of the latest generation if that is later. On
+     * a node with a slow clock, an ended generation would otherwise seem live, and merge with the
+     * next one.
+     */
     public MapExpiry at(long nowMillis) {
         if (markers.isEmpty()) {
             return this;
@@ -134,7 +138,8 @@ public final class MapExpiry {
 
     /** Whether there are only tombstones, markers, removals and expired entries. */
     public boolean leavesNothingOf(List<Sibling> siblings) {
-        // An actor's latest entries come last.
+        // Search from the end, where an actor's latest entries are. Those are the least likely to
+        // have expired.
         for (int i = siblings.size() - 1; i >= 0; i--) {
             Sibling sibling = siblings.get(i);
             if (!sibling.isTombstone()

@@ -50,7 +50,8 @@ public record MapPatch(CausalContext baseContext, List<Dot> removed, Siblings ad
         }
         List<Sibling> notSuperseded = new ArrayList<>(added.values().size());
         for (Sibling sibling : added.values()) {
-            // A known dot is kept too, so that the merge detects one that was issued twice.
+            // Keep a sibling whose dot the replica already stores. The merge then compares the two
+            // values, and detects a dot that was issued twice.
             if (!sibling.isCoveredBy(local.context()) || hasDotOf(local, sibling)) {
                 notSuperseded.add(sibling);
             }

@@ -31,7 +31,10 @@ public final class PackedEntries extends AbstractList<Sibling> implements Random
     private final EntryCounts counts;
     private volatile @Nullable CachedDigest cachedDigest;
 
-    /** What clients see is digested with a replica count of 1, and must not evict the other. */
+    /**
+     * The digest for a replica count of 1, which identifies the version that clients see. It has
+     * its own field, so that computing it does not evict the digest for the Merkle tree.
+     */
     private volatile @Nullable CachedDigest cachedSingleReplicaDigest;
 
     private volatile @Nullable ValueChecksum valueChecksum;
@@ -319,7 +322,10 @@ public final class PackedEntries extends AbstractList<Sibling> implements Random
         return counts;
     }
 
-    /** The last digest, which each read needs again, and the next update for the Merkle tree. */
+    /**
+     * Returns the cached digest, or null. Each read needs the digest again, and so does the next
+     * update, to subtract it from the Merkle tree.
+     */
     public @Nullable CachedDigest cachedDigest(int replicaCount) {
         return replicaCount == 1 ? cachedSingleReplicaDigest : cachedDigest;
     }

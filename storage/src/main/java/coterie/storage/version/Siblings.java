@@ -27,8 +27,9 @@ public final class Siblings {
     public static final Siblings NONE = new Siblings(CausalContext.EMPTY, List.of());
 
     /**
-     * The state of a key whose record corruption has destroyed. In a merge, it beats {@link #NONE},
-     * and loses to everything else. Older cluster versions than 0.8 would take it for a delete.
+     * The state of a key whose record was destroyed by corruption. In a merge, it beats {@link
+     * #NONE}, and loses to everything else. A cluster version before 0.8 would take it for a
+     * delete.
      */
     public static final Siblings LOST = withReservedDot(2);
 
@@ -54,7 +55,11 @@ public final class Siblings {
         this.sizeBytes = sizeOf(this.values);
     }
 
-    /** The incarnation spells LOST. The birth differs from that of every {@link Attempt}. */
+    /**
+     * Creates a state without values, whose context holds one dot of a reserved actor. The actor's
+     * incarnation is "LOST" in ASCII. Its first counter is 2, so that the dot cannot be mistaken
+     * for the cancellation of an {@link Attempt}, whose first counter is 1.
+     */
     private static Siblings withReservedDot(long counter) {
         Dot dot = new Dot(new Actor(0x4c4f5354, 2), counter);
         return new Siblings(CausalContext.EMPTY.withAllUpTo(dot), List.of());
@@ -395,7 +400,11 @@ public final class Siblings {
         return new Siblings(context, MapExpiry.markersOf(values));
     }
 
-    /** Keeps the context, so the result may be stored only with a new dot. */
+    /**
+     * Removes the entries and markers of the ended generations, and keeps the context. The caller
+     * may store the result only with a new dot, because replicas would otherwise have equal
+     * contexts but different entries.
+     */
     public Siblings withoutEndedGenerations(MapExpiry expiry) {
         return expiry.hasEndedGeneration()
                 ? new Siblings(
@@ -478,7 +487,7 @@ public final class Siblings {
                                         && hasContent(sibling, other.value()));
     }
 
-    /** Ignores the expiry times. */
+    /** Whether the sibling holds this value, apart from the expiry times. */
     private static boolean hasContent(Sibling sibling, Value value) {
         return sibling.value() instanceof Content content
                 && content.expiringAt(value.expiresAtMillis()).equals(value);

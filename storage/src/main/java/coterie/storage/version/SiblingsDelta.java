@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements PartialSiblings {
 
-    /** Smaller savings are not worth the risk that the receiver lacks a value. */
+    /**
+     * A delta must omit at least this many bytes. A receiver that lacks an omitted value needs the
+     * whole record after all, and a smaller saving is not worth that risk.
+     */
     public static final int MIN_OMITTED_BYTES = 256;
 
     /** Stands for an omitted value. */
