@@ -121,6 +121,34 @@ public final class Coordinator {
         }
     }
 
+    /**
+     * The probability, in percent, of checking this read for staleness. A check assumes the
+     * bucket's n and w, so it skips reads with their own N and buckets whose settings are changing.
+     * It also skips session reads, which feeds use too, because they cannot choose a lower R.
+     */
+    private int checkPercent(GetRequest request, BucketProperties bucket) {
+        int percent = shard.settings().readCheckPercent();
+        return percent > 0
+                        && request.n() == null
+                        && !request.overlapsWrites()
+                        && request.kind() != Quorum.Kind.SESSION
+                        && !bucket.quorumChange().isInProgress()
+                ? readChecks.nextPercent(request.key().bucket(), percent)
+                : 0;
+    }
+
+    /**
+     * Whether fewer of the bucket's primaries may acknowledge the write than read checks assume.
+     */
+    private static boolean isWeakened(QuorumSpec write, BucketProperties bucket, int memberCount) {
+        Quorum own = write.resolve(memberCount);
+        int n = Math.min(bucket.n(), memberCount);
+        return own.required() - Math.max(0, own.n() - n) < bucket.w().cappedAt(n).resolve(n)
+                || (own.kind() != bucket.kind()
+                        && own.kind().usesLocalList()
+                        && bucket.kind() != Quorum.Kind.SLOPPY);
+    }
+
     private int listSize(Quorum.@Nullable Kind requested, BucketProperties bucket) {
         return shard.placement().listSize(requested == null ? bucket.kind() : requested);
     }
@@ -250,7 +278,8 @@ public final class Coordinator {
             if (ReadBeforeWrite.isNeeded(request, quorum, bucket)) {
                 new ReadBeforeWrite(this, request, quorum, rules, trackedListener).start();
             } else {
-                // A context says exactly what the write replaces.
+                // No read is needed. If the client has sent a context, that says exactly which
+                // values the write replaces, so the overwrite option is dropped.
                 put(
                         options.overwrites() ? request.withOverwrite(false) : request,
                         rules.forWrite(quorum),
@@ -259,7 +288,10 @@ public final class Coordinator {
         }
     }
 
-    /** A write that replaces whatever it finds cannot be undone. */
+    /**
+     * Whether a resend of this write can cancel its earlier attempts. That is impossible for a
+     * write that replaces whatever it finds, because the replaced values cannot be restored.
+     */
     private boolean acceptsAttempt(PutRequest request) {
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
         return request.action().canBeCancelled()

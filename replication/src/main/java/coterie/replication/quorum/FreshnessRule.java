@@ -12,9 +12,9 @@ import java.util.List;
 /**
  * Decides whether a read was stale, from the records of the nodes that it did not use.
  *
- * <p>A write that {@code w} nodes had acknowledged before the read is on {@code w} of those, or the
- * read would have found it. Each of them is ahead or silent, so the read never counts as fresh. In
- * a sloppy bucket, they may be fallbacks.
+ * <p>Suppose that the read has missed a write which {@code w} nodes had acknowledged before it
+ * began. The read used none of those nodes, so each of them is either ahead of its result or
+ * silent, and the read never counts as fresh. In a sloppy bucket, those nodes may be fallbacks.
  *
  * @param w the number of acknowledgements that the bucket's writes need
  * @param isSloppy whether fallbacks may acknowledge the bucket's writes
@@ -27,8 +27,8 @@ record FreshnessRule(
     /**
      * Some of the nodes that the read did not use.
      *
-     * @param records of those that have replied
-     * @param silent how many more there are
+     * @param records the records of the nodes that have replied
+     * @param silent the number of nodes that have not replied
      */
     record Others(List<Siblings> records, int silent) {
         static final Others NONE = new Others(List.of(), 0);
@@ -59,7 +59,8 @@ record FreshnessRule(
         Comparison ofAll = ofPrimaries.plus(compare(result, fallbacks));
         Comparison counted = isSloppy ? ofAll : ofPrimaries;
         boolean isGuaranteed = overlapsPrimaries && !isSloppy;
-        // A write on fewer nodes is still in flight, unless the others have lost or never had it.
+        // A missed write on fewer than w nodes may still be in flight. If it is too old for that,
+        // and quorums need not overlap, the other nodes have lost it or never had it.
         if (counted.ahead >= w || (!isGuaranteed && counted.missedMillis > Lag.IN_FLIGHT_MILLIS)) {
             return Freshness.stale(counted.missedMillis);
         }
@@ -99,7 +100,10 @@ record FreshnessRule(
         return record.visibleAt(expiryMillis, lastWriteWins);
     }
 
-    /** Decoding a large map would stall the event loop, so any changed entry counts. */
+    /**
+     * Whether a client would see the same in both records. Large maps are compared entry by entry,
+     * because decoding them would stall the event loop, so any changed entry counts.
+     */
     private static boolean looksTheSame(Siblings first, Siblings second) {
         return (first.isLargeMap() || second.isLargeMap())
                 ? first.values().equals(second.values())

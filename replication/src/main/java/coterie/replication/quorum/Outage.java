@@ -51,9 +51,10 @@ public final class Outage {
     /**
      * The running nodes that cannot serve every request.
      *
-     * @param full they reject writes
+     * @param full the nodes whose disks are full, and which reject writes
      * @param refilling for each node, the partitions in which it may lack ordinary keys
-     * @param fetchingStrongKeys they count as lacking all strong keys
+     * @param fetchingStrongKeys the nodes that are still fetching strong keys, and count as lacking
+     *     all of them
      */
     public record Limits(
             Set<NodeId> full,
@@ -175,7 +176,10 @@ public final class Outage {
         return firstObstacle(bucket, partition, false);
     }
 
-    /** For a cluster that already uses strong keys. They need no lease. */
+    /**
+     * Returns null if requests for the partition's strong keys succeed, in a cluster that already
+     * uses strong keys. Such requests need no ring lease.
+     */
     public @Nullable Obstacle toUseStrongKeys(PartitionId partition) {
         int n = metadata.strong().replicaCount();
         QuorumSpec majority = new QuorumSpec(n, ReplicaCount.Symbolic.QUORUM, Quorum.Kind.STRICT);

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * new ones.
  *
  * @param memberCount the number of nodes in the request's preference list
- * @param namesN whether the client has chosen the N, and is therefore never failed for another
+ * @param namesN whether the client has chosen its own N, in which case its request never fails for
+ *     lack of the replicas of an earlier n
  */
 public record QuorumRules(BucketProperties bucket, int memberCount, boolean namesN) {
 
@@ -42,8 +43,9 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
      * Whether the read's settings promise that it sees every write with the bucket's w: only
      * primaries count, and R + W > N.
      *
-     * <p>A session's majority serves its own guarantees. It must not make a bucket with a low or
-     * sloppy quorum depend on further replicas of the earlier settings.
+     * <p>A session reads a majority for its own guarantees, even in a bucket with a low or sloppy
+     * quorum. While such a bucket's settings change, that majority promises no overlap. Otherwise
+     * the session's reads would fail for lack of replicas of the earlier settings.
      */
     public boolean promisesOverlap(QuorumSpec read) {
         if (read.kind() == Quorum.Kind.SESSION
@@ -56,8 +58,8 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
     }
 
     /**
-     * The same for the read that is part of a write. A client that lowers W wants the write to
-     * succeed with fewer replicas.
+     * Whether the read that is part of a write promises an overlap. It must also overlap the
+     * write's own W, because a client that lowers W wants the write to succeed with fewer replicas.
      *
      * @param r null unless the request names one
      */
@@ -69,8 +71,9 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
     }
 
     /**
-     * The same for a listing or a range read, from the options that the request names. A lower N is
-     * no promise, because clients name it only to learn whether keys with that N may be missing.
+     * Whether a listing or a range read promises an overlap, given the options that the request
+     * names. An N below the bucket's promises none, because clients name it only to learn whether
+     * keys with that N may be missing.
      */
     public boolean promisesOverlap(
             @Nullable Integer n, @Nullable ReplicaCount r, Quorum.Kind kind) {
@@ -83,12 +86,16 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
                                 kind));
     }
 
-    /** For a read that only returns the key. */
+    /** Returns the quorums of a read that only returns the key to a client. */
     public QuorumSpec forRead(QuorumSpec read) {
         return forRead(read, !read.isSloppy());
     }
 
-    /** A range read counts only primaries even if it is not strict. */
+    /**
+     * Takes the strictness separately, because a range read counts only primaries even if it is not
+     * strict. Its quorum alone therefore does not show whether the replicas of an earlier n are
+     * required.
+     */
     public QuorumSpec forRead(QuorumSpec read, boolean isStrict) {
         if (!isAffectedByChange(read)) {
             return read;
@@ -110,7 +117,10 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
         return joint;
     }
 
-    /** For an export, which must find the writes that W primaries have stored. */
+    /**
+     * Returns the quorums of an export's read, which must find the writes that W primaries have
+     * stored.
+     */
     public QuorumSpec forOverlappingRead(QuorumSpec read, boolean namesR) {
         // A fallback knows nothing of the writes that only the primaries have received.
         QuorumSpec joint = forRead(read).with(ExtraQuorum.expected(read.n(), read.count()));
@@ -127,8 +137,9 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
     }
 
     /**
-     * For a read that decides what a write replaces. Fallbacks count towards a sloppy W, so a write
-     * with a W above a majority need not be on more primaries than one with a majority.
+     * Returns the quorums of a read that decides what a write replaces. If writes may be sloppy,
+     * the read also expects a majority of the primaries. Overlapping W is not enough, because
+     * fallbacks count towards a sloppy W, so a write with a high W may be on fewer primaries.
      */
     public QuorumSpec forReplacingRead(QuorumSpec read, boolean namesR) {
         QuorumSpec joint = forOverlappingRead(read, namesR);
@@ -173,7 +184,8 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
     }
 
     /**
-     * The R without which a listing fails. Only the earlier settings can make an overlapping one
+     * The R without which a listing fails. For a listing that must overlap the bucket's writes,
+     * this R covers the current settings, so only missing replicas of earlier settings can make it
      * partial.
      */
     public ReplicaCount minR(ListRequest request) {
@@ -204,7 +216,8 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
             int n = earlier.getKey();
             ExtraQuorum extra = ExtraQuorum.expected(n, earlier.getValue());
             Quorum old = extra.resolve(memberCount);
-            // Otherwise lowering w from "all" would not get writes through an outage.
+            // An earlier w is required only up to a majority or the current w. Otherwise an
+            // operator who lowers w from "all" during an outage would still see writes fail.
             boolean isAffordable =
                     old.required() <= Math.max(old.n() / 2 + 1, bucket.w().resolve(old.n()));
             joint =
@@ -215,15 +228,19 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
         return joint;
     }
 
-    /** A key with a lower N of its own is not where the bucket's settings would put it. */
+    /**
+     * Whether the request must also cover the bucket's earlier settings. A request with a lower N
+     * of its own need not, because its key is not stored where the bucket's settings would put it.
+     */
     private boolean isAffectedByChange(QuorumSpec quorum) {
         return bucket.quorumChange().isInProgress()
                 && quorum.n() >= Math.min(bucket.n(), memberCount);
     }
 
     /**
-     * Operators change w to get through an outage, so a change of w alone must fail no write. A
-     * session requires only majorities.
+     * Whether the request may fail for lack of an earlier setting's quorum. It may only if n has
+     * changed: operators change w to get through an outage, so a change of w alone must fail no
+     * write. A session requires only majorities.
      */
     private boolean mayRequire(int earlierN, QuorumSpec quorum) {
         return !namesN && earlierN != bucket.n() && quorum.kind() != Quorum.Kind.SESSION;

@@ -54,7 +54,10 @@ final class ReadBeforeWrite {
         this.deadline = shard.environment().nanos() + request.timeoutNanos();
     }
 
-    /** For a map update, {@link WriteAttempt} does the read. */
+    /**
+     * Whether the write must read the key first. For a map update, {@link WriteAttempt} does the
+     * read.
+     */
     static boolean isNeeded(PutRequest request, QuorumSpec quorum, BucketProperties bucket) {
         boolean isSessionPut =
                 quorum.kind() == Quorum.Kind.SESSION && request.action() instanceof KeyWrite.Store;
@@ -96,7 +99,8 @@ final class ReadBeforeWrite {
                         : rules.promisesOverlap(quorum, r)
                                 ? ReadPurpose.FIND_ALL
                                 : ReadPurpose.REPLACE;
-        // A write that continues without a complete read needs time of its own.
+        // A REPLACE read may wait until its timeout, and the write then continues with what was
+        // found. The read gets only half of the time, so that the write can still complete.
         long readNanos = purpose == ReadPurpose.REPLACE ? timeoutNanos / 2 : timeoutNanos;
         coordinator.read(
                 request.precedingRead(null, quorum, readNanos),
@@ -114,7 +118,10 @@ final class ReadBeforeWrite {
         };
     }
 
-    /** Gives the write the same effect as on a replica that holds what was read. */
+    /**
+     * Continues with the write. If it must replace what the read has found, it takes the read's
+     * context, so that it has that effect even on a coordinator that has missed those values.
+     */
     private void supersede(ReadOutcome.Read read) {
         Siblings siblings = read.siblings();
         Sibling latest = siblings.lastWritten();
@@ -177,7 +184,10 @@ final class ReadBeforeWrite {
                 : new KeyWrite.StoreTouchedDelta(delta);
     }
 
-    /** A write with the touch's context would replace siblings that the client has never read. */
+    /**
+     * Returns the client's own context in the response to a touch. The touch's context covers all
+     * siblings, so the client's next write would otherwise replace some that it has never read.
+     */
     private WriteOutcome withClientsContext(WriteOutcome outcome) {
         return outcome instanceof WriteOutcome.Written written
                 ? new WriteOutcome.Written(
@@ -190,7 +200,8 @@ final class ReadBeforeWrite {
     }
 
     /**
-     * The write keeps no reference to the values that were read, which no longer count as in use.
+     * Starts the write. Its listener keeps no reference to the values that were read, because the
+     * read has ended, and they no longer count against the memory limit.
      */
     private void write(PutRequest write, ReadOutcome.Read read, Consumer<WriteOutcome> onOutcome) {
         PartialRead partialRead = read.partialRead();

@@ -87,7 +87,9 @@ final class ReadCheck extends Operation<Void> {
     }
 
     /**
-     * Under overload the primaries stay silent, so that skipping checks cannot improve the figure.
+     * Sends the queries. If too many checks are in flight, it sends none, and the read is judged as
+     * if all nodes were silent. Leaving such reads out would make the figures look better under
+     * overload.
      */
     void start(Replica replica) {
         if (window().isFull()) {
@@ -131,8 +133,10 @@ final class ReadCheck extends Operation<Void> {
     }
 
     /**
-     * A write takes the first fallbacks that its coordinator can reach. These are the first of the
-     * list, unless it was cut off with others, which this node then could not reach either.
+     * Returns the members that may have acknowledged a write as fallbacks. A write uses the first
+     * fallbacks that its coordinator can reach, which are normally the first N of the list. A
+     * coordinator behind a network partition may have used later ones, so this also includes the
+     * members that this node has recently been unable to reach.
      */
     private List<NodeId> possibleFallbacks(List<NodeId> primaries) {
         PartitionId partition = shard().rings().partitionOf(request.key());
@@ -245,7 +249,8 @@ final class ReadCheck extends Operation<Void> {
                         shard().expiryCutoffMillis());
         List<NodeId> unused = new ArrayList<>(primaries);
         for (Target target : read.receipt().replicas()) {
-            // A sloppy read may have used a replica that has lost writes.
+            // A sloppy read may have used a replica that has lost writes. Unless this check has a
+            // verified reply from that replica, it counts as unused and silent.
             if (!quorum.isSloppy() || records.get(target.node()) != null) {
                 unused.remove(target.node());
             }

@@ -12,8 +12,9 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * The results of a shard's read checks in the last {@value #WINDOW_MINUTES} minutes, and what else
- * of that time the checks depend on.
+ * The results of a shard's read checks in the last {@value #WINDOW_MINUTES} minutes, and what
+ * limits their meaning: the members that were silent in that time, and the buckets that had writes
+ * with a weaker quorum.
  */
 public final class ReadCheckLog {
 

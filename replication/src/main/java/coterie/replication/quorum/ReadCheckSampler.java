@@ -14,9 +14,10 @@ import java.util.Map;
 final class ReadCheckSampler {
 
     /**
-     * Each minute, a bucket's first reads are all checked, and its read number k with the
-     * probability of this over k. From one read a second up, that is worth 48 to 60 uniform checks,
-     * and 381 fresh ones show 99%.
+     * Each minute, this many reads of a bucket are all checked. After them, its k-th read is
+     * checked with the probability {@code CERTAIN_READS / k}. At one read a second or more, a
+     * minute's checks are worth 48 to 60 uniformly sampled ones, and 381 fresh ones show that 99%
+     * of reads are fresh.
      */
     static final int CERTAIN_READS = 30;
 
@@ -25,7 +26,10 @@ final class ReadCheckSampler {
 
     private static final int PERCENT = 100;
 
-    /** Each entry costs an extra check, which limits the size. */
+    /**
+     * The reads of each bucket in this minute. A bucket's first read is charged as an extra check,
+     * so {@code MAX_EXTRA_CHECKS} also limits the size of this map.
+     */
     private final Map<String, int[]> readsByBucket = new HashMap<>();
 
     private long currentMinute;

@@ -46,8 +46,11 @@ public final class ReadOperation extends Operation<ReadOutcome>
     private final ReadReplies replies;
     private final Round round;
 
-    /** The quorums that an overlapping read would expect if it were known to replace nothing. */
-    private final List<ReplicaSet> overlapSets;
+    /**
+     * The quorums that this read would expect if it were part of an export, which replaces nothing.
+     * If only other quorums are missing, the partial result still suffices for an export.
+     */
+    private final List<ReplicaSet> exportSets;
 
     /** The members that have missed a ring change, if the read's N reaches their records. */
     private final List<NodeId> membersBehind;
@@ -132,7 +135,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
             schedule(PeerMonitor.fallbackDelayNanos(request.timeoutNanos()), this::onSlowReplies);
         }
         if (expectsMore && purpose.needsQuorum()) {
-            // The rest of the time is for the write-back, and for the write that may follow.
+            // Stop waiting for the expected quorums after half of the timeout. The rest of the time
+            // is for the write-back, and for the write that may follow.
             schedule(request.timeoutNanos() / 2, () -> waitOnlyFor(WaitScope.REQUIRED_QUORUMS));
         }
     }
@@ -181,7 +185,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
                 round.quorum().required(),
                 !target.isPrimary(),
                 replies.knownDigest(request.key()),
-                // The whole local record provides the digest.
+                // Peers send only the expiry markers. The local replica returns its whole record,
+                // from which the digest in the other requests is computed.
                 purpose == ReadPurpose.REPLACE_MARKERS && !target.node().equals(shard().self()));
     }
 
@@ -257,8 +262,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
 
     /** Whether the read has every quorum that it needs or expects. */
     private boolean isComplete() {
-        // If corruption has hit every replica, none is verified. A write must still be able to
-        // replace the key.
+        // If corruption has hit every replica, none is verified, and the quorum is never met. A
+        // write's read then accepts the replies of all primaries, so that the key can be replaced.
         boolean hasOwnQuorum =
                 round.progress() == QuorumProgress.MET
                         || (purpose == ReadPurpose.FIND_ALL && round.areRequiredSetsCovered());

@@ -124,7 +124,8 @@ record ReadPolicy(
             Target target = null;
             if (set.quorum().n() > rankedPrimaries.size()
                     && round.progress() != QuorumProgress.PENDING) {
-                // The replicas of a larger earlier n come last: they may be needed as fallbacks.
+                // The extra replicas of a larger earlier n are asked only once the request's own
+                // quorum is decided. Until then they may be needed as fallbacks.
                 target = firstUncontacted(round, set.primaries(), isReachable);
             } else if (asked < set.quorum().required() + hedges) {
                 target =
@@ -150,8 +151,9 @@ record ReadPolicy(
     }
 
     /**
-     * An optional reply is awaited only from a responsive node. For a write's read, the first R
-     * primaries are not optional, because clients treat a write without them as an error.
+     * Whether the read should wait for a node of an expected quorum. If the reply is optional, it
+     * waits only for a responsive node. For the read that precedes a write, the first R primaries
+     * are not optional, because clients treat a write without them as an error.
      */
     private boolean awaitsExpectedNode(Round round) {
         boolean isOptional = purpose.needsQuorum() || round.hasEnoughPrimaries();

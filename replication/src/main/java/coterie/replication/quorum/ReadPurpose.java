@@ -2,27 +2,27 @@ package coterie.replication.quorum;
 
 /** What the result of a read is for. */
 public enum ReadPurpose {
-    /** A client sees it, or a write builds on it. */
+    /** A client receives the result, or a write builds on it. */
     RETURN,
 
-    /** A session's write replaces it. */
+    /** A write in a session replaces the values that are found. */
     REPLACE_IN_SESSION,
 
-    /** A map's update merges it. */
+    /** An update of a map merges the result into the coordinator's record. */
     MERGE,
     /**
-     * A new map must not hide a loss that another replica knows of. Unresponsive ones are not
-     * awaited.
+     * An update is about to create a map, and first checks that no other replica knows the key to
+     * be lost. The new map would hide that loss. The read does not wait for unresponsive replicas.
      */
     FIND_LOSS,
 
     /**
-     * A write or a listing relies on it to have found every acknowledged value. It fails otherwise,
-     * but neither writes back nor repairs.
+     * A write or a listing relies on the read to find every acknowledged value. The read fails if
+     * it cannot guarantee that, but it neither writes back nor repairs.
      */
     FIND_ALL,
 
-    /** Any other write replaces it. */
+    /** Any other write replaces the values that are found, and continues if the read is partial. */
     REPLACE,
 
     /** Like {@link #REPLACE}, but the write needs only a map's expiry markers. */
@@ -36,7 +36,10 @@ public enum ReadPurpose {
         return this == RETURN || this == REPLACE_IN_SESSION;
     }
 
-    /** Otherwise a lost key reads as absent, so that a write can replace it. */
+    /**
+     * Whether the read fails if corruption may have destroyed the key. For the other purposes, a
+     * lost key reads as absent, so that a write can replace it.
+     */
     boolean failsOnLoss() {
         return this == RETURN || this == MERGE || this == FIND_LOSS;
     }

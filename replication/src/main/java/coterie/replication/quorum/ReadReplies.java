@@ -46,7 +46,8 @@ final class ReadReplies {
     void add(Target from, PeerReply.ReadReply reply) {
         ReplicatedRecord record =
                 reply.matchesDigest() ? Objects.requireNonNull(firstRecord) : reply.record();
-        // A read reports a loss, and leaves it to repair to spread it.
+        // A LOST record is kept out of the merge, so that read repair does not copy it. The read
+        // only reports the loss, and leaves it to anti-entropy repair to spread the record.
         if (reply.isLost()) {
             record = new ReplicatedRecord(Siblings.NONE, 0);
         }

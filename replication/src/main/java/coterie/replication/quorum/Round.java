@@ -44,7 +44,7 @@ public final class Round {
     private final List<NodeId> primaries;
     private List<NodeId> recipients;
 
-    /** In the order of their last change. */
+    /** The state of each contacted node, in the order in which the states last changed. */
     private ReplicaReport[] reports = {};
 
     /** Null until it is computed after a change. */
@@ -68,7 +68,9 @@ public final class Round {
         this.recipients = primaries;
     }
 
-    /** Also tracks those of the replicas that are not primaries. */
+    /**
+     * Adds the replicas in other regions that receive the write without counting for its quorum.
+     */
     void addRecipients(List<NodeId> replicas) {
         recipients = Stream.concat(primaries.stream(), replicas.stream()).distinct().toList();
     }
@@ -142,7 +144,7 @@ public final class Round {
         return copy;
     }
 
-    /** The responses of the pending nodes may still arrive afterwards. */
+    /** Marks all pending nodes as timed out. Their responses may still arrive, and then count. */
     public void markPendingTimedOut() {
         for (int i = 0; i < reports.length; i++) {
             if (reports[i].state() == ReplicaState.PENDING) {
@@ -496,7 +498,7 @@ public final class Round {
         return allSets().allMatch(set -> set.count(this::stateOf, ReplicaState.OK) > 0);
     }
 
-    /** Includes those of the expected sets, and may repeat nodes. */
+    /** The primaries of the required and the expected sets. A node may appear more than once. */
     Stream<NodeId> allPrimaries() {
         return allSets().flatMap(set -> set.primaries().stream());
     }
@@ -523,7 +525,7 @@ public final class Round {
                 : union(uncovered).stream().filter(this::mayRespond).toList();
     }
 
-    /** Also true before the node is contacted. */
+    /** Whether the node has neither responded nor failed, which includes one not yet contacted. */
     boolean mayRespond(NodeId node) {
         ReplicaState state = stateOf(node);
         return state == null || state == ReplicaState.PENDING || state == ReplicaState.TIMEOUT;

@@ -55,7 +55,10 @@ public record SurvivedFailures(int reads, int writes) {
                 count(healthy, n, outage -> outage.toWrite(bucket, ANY_PARTITION) == null));
     }
 
-    /** The worst failures are those of the voters, or of the first nodes of a preference list. */
+    /**
+     * Counts the failures that a request survives. Instead of trying every set of nodes, it fails
+     * the voters and the nodes of each preference list in order, because those are the worst cases.
+     */
     private static int count(Outage healthy, int n, Predicate<Outage> succeeds) {
         Ring ring = healthy.ring();
         List<List<NodeId>> orders = new ArrayList<>();

@@ -108,7 +108,10 @@ final class WriteAttempt {
         newOperation().start(new Merge.Touch(toRecord(touched)), touched);
     }
 
-    /** Takes the values from this replica, or else reads them again. */
+    /**
+     * Applies a touch that was sent without its values. The values come from this replica's record,
+     * or from another quorum read if this replica lacks them.
+     */
     private void touch(SiblingsDelta delta) {
         if (readSiblings != null) {
             Siblings touched = delta.fillInOmittedValues(readSiblings);
@@ -140,7 +143,11 @@ final class WriteAttempt {
                         });
     }
 
-    /** A fallback's latest value may be in its hint for a different primary. */
+    /**
+     * Stores a value. In a last-write-wins bucket, a fallback first reads all its hints for the
+     * key, because the latest value, which this write must follow, may be in a hint for another
+     * primary.
+     */
     private void put(Value value) {
         WriteOperation operation = newOperation();
         if (isLastWriteWins() && !self.isPrimary()) {
@@ -227,7 +234,11 @@ final class WriteAttempt {
         }
     }
 
-    /** A map that began again would hide its loss, of which only other replicas may know. */
+    /**
+     * Runs a map update, unless corruption may have destroyed the map. An update that found no
+     * record would begin a new map and hide the loss, of which only other replicas may know. So a
+     * replica that is new, unverified or damaged, and has no record, reads from the others first.
+     */
     private void unlessLost(Runnable update) {
         Key key = request.key();
         PartitionId partition = shard.rings().partitionOf(key);
@@ -255,7 +266,8 @@ final class WriteAttempt {
                         key,
                         local -> {
                             if (local.siblings().hasNoWrite()) {
-                                // A replica that is only unverified asks those that respond.
+                                // A replica that is merely unverified has no reason to suspect a
+                                // loss, so it waits only for responsive replicas.
                                 readMajority(
                                         mayMissLoss ? ReadPurpose.MERGE : ReadPurpose.FIND_LOSS,
                                         mayMissLoss && needsMajority(),
@@ -305,7 +317,11 @@ final class WriteAttempt {
         replace(newOperation(), write);
     }
 
-    /** The storage may have objected to a map or value whose deletion it has missed. */
+    /**
+     * Reports the outcome, or retries after a type conflict. This replica may have rejected the
+     * write because of a map or value whose deletion it has missed, so it reads the key from the
+     * other replicas and tries once more.
+     */
     private void onOutcome(WriteOutcome outcome) {
         boolean mayBeOutdated =
                 readSiblings == null
@@ -332,8 +348,9 @@ final class WriteAttempt {
     }
 
     /**
-     * The request's R can lower the quorum. Unless it promises an overlap, a higher one is only
-     * expected.
+     * Reads the map to find the entries that the update removes. A lower R in the request lowers
+     * the read's quorum. A higher R is required only if it promises an overlap. Otherwise it is
+     * only expected, and the update continues without it.
      */
     private void readForRemovals() {
         ReplicaCount r = request.options().r();
@@ -367,7 +384,10 @@ final class WriteAttempt {
         return quorum.resolve(rules().memberCount()).isStrictMajority();
     }
 
-    /** A write that needs no majority itself continues with fewer replies. */
+    /**
+     * Reads the key from a majority. If fewer replicas reply, the write fails only if it needs a
+     * majority itself. Otherwise it continues with what was found.
+     */
     private void readMajority(ReadPurpose purpose, boolean needsMajority, Consumer<Siblings> next) {
         long timeoutNanos =
                 needsMajority ? remainingNanos() : PeerMonitor.fallbackDelayNanos(remainingNanos());

@@ -171,7 +171,8 @@ final class WriteDispatch extends Operation<WriteOutcome>
     }
 
     private void contact(NodeId peer) {
-        // Most writes end with a local attempt, which has its own timer.
+        // The deadline is armed only when the first peer is contacted. Most writes contact none,
+        // and their local attempt has its own timer.
         if (!hasDeadline) {
             hasDeadline = true;
             armDeadline();
@@ -221,7 +222,8 @@ final class WriteDispatch extends Operation<WriteOutcome>
     private WriteRequest.ForwardWrite forwardRequest(long id) {
         Long latestMillis = request.latestWriteMillis();
         if (isPrimary) {
-            // Keeps the write times of this shard's clients in order.
+            // This primary normally takes write times from its own clock. Passing the clock's time
+            // along keeps the forwarded write ordered after this shard's earlier writes.
             latestMillis =
                     coordinator
                             .clock()
@@ -278,7 +280,8 @@ final class WriteDispatch extends Operation<WriteOutcome>
             case Failure.Overloaded _ -> ReplicaState.OVERLOADED;
             case Failure.NotReady _ -> ReplicaState.NOT_READY;
             case Failure.NoLease _ -> ReplicaState.NO_LEASE;
-            // The next candidate may not know of the loss.
+            // The key may be lost, so the failure is final. The next candidate may not know of the
+            // loss, and would hide it by applying the write.
             case Failure.QuorumNotMet failure when failure.mayHaveLostData() -> null;
             case Failure.QuorumNotMet failure
                     when failure.outcome() == Failure.Outcome.NOTHING_DONE ->
@@ -306,7 +309,10 @@ final class WriteDispatch extends Operation<WriteOutcome>
         }
     }
 
-    /** Only a late candidate gets another turn, so overload multiplies a write by N at most. */
+    /**
+     * Continues with the next candidate. Only a candidate that timed out is tried again later. One
+     * that rejected the write is not, so under overload a write causes at most N attempts.
+     */
     private void onNotApplied(NodeId node, ReplicaState reason) {
         if (stage == Stage.REMOTE_ATTEMPT) {
             shard().recordEvent(Event.FORWARD_TRIED_NEXT);
@@ -317,7 +323,8 @@ final class WriteDispatch extends Operation<WriteOutcome>
             patienceNanos = Math.min(2 * patienceNanos, request.timeoutNanos());
             moveToEnd(node);
         }
-        // Reads keep using such a primary, and would not find the write on fallbacks.
+        // A full or overloaded primary still serves reads, so they would not ask the fallbacks.
+        // This node must then not coordinate as a fallback, or reads would miss the write.
         mayFallBack &= reason != ReplicaState.FULL && reason != ReplicaState.OVERLOADED;
         advance();
     }

@@ -125,7 +125,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /**
-     * Stores nothing if W is known to be impossible, so that the client can safely go elsewhere.
+     * Applies the write locally. If W is already known to be impossible, it fails without storing
+     * anything, so that the client can safely retry on another node.
      */
     void start(Update write, Siblings readSiblings) {
         Failure failure = plan.certainFailure(round);
@@ -243,7 +244,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         }
     }
 
-    /** A primary with a slow disk still gets the write, but the quorum should not depend on it. */
+    /**
+     * Also sends the write to fallbacks if W cannot be met without primaries whose disks are slow.
+     * Those primaries still get the write, but the client need not wait for them.
+     */
     private void addFallbacksForSlowDisks() {
         int spareReplicas = round.quorum().n() - round.quorum().required();
         for (NodeId primary : round.primaries()) {
@@ -411,8 +415,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /**
-     * The replicas of a larger earlier n are contacted only now, because they might have been
-     * needed as fallbacks.
+     * Responds once the write's own quorum is met, after a limited wait for the expected quorums.
+     * The extra replicas of a larger earlier n are contacted only now, because until now they might
+     * have been needed as fallbacks.
      */
     private void respondAfterExpectedQuorums() {
         boolean isWaiting = false;

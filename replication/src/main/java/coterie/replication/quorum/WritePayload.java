@@ -53,8 +53,8 @@ sealed interface WritePayload {
     }
 
     /**
-     * Whether a fallback is used only if W requires it. It would need the whole map with each
-     * update, and the request ids of a busy counter take megabytes.
+     * Whether the write uses a fallback only if W requires it. A fallback would need the whole map
+     * with each update, and the request ids of a busy counter take megabytes.
      */
     default boolean sparesFallbacks() {
         return this instanceof Patch

@@ -22,7 +22,11 @@ import org.jspecify.annotations.Nullable;
  */
 record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Target self) {
 
-    /** Maps are excluded: counter folding cannot tell when a running total in a hint is final. */
+    /**
+     * Whether this node may coordinate the write as a fallback, and store it as a hint. Map updates
+     * and restores are excluded, because counter folding cannot tell when a running total in a hint
+     * is final.
+     */
     static boolean mayCoordinateAsFallback(
             ShardContext shard, PutRequest request, QuorumSpec quorum) {
         return quorum.isSloppy()
@@ -31,7 +35,10 @@ record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Targ
                 && !(request.action() instanceof KeyWrite.Restore);
     }
 
-    /** A joining or leaving node could leave the cluster before it delivers its hints. */
+    /**
+     * Whether the node may act as a fallback. A joining or leaving node may not, because it could
+     * leave the cluster before it delivers its hints.
+     */
     private static boolean canHoldHints(ShardContext shard, NodeId node) {
         return shard.areHintsEnabled() && shard.rings().topology().isActiveInAllRings(node);
     }
@@ -51,7 +58,8 @@ record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Targ
         Target local =
                 round.recipients().contains(self.node()) ? Target.primary(self.node()) : self;
         round.setState(local, ReplicaState.PENDING);
-        // The primaries that are down choose first, because the others may yet respond.
+        // Primaries that are down get their fallbacks first. There may be too few for all, and a
+        // primary that is merely unresponsive may still reply itself.
         List<NodeId> replaceable = new ArrayList<>(0);
         int downCount = 0;
         for (NodeId node : round.recipients()) {
@@ -109,7 +117,10 @@ record WritePlan(ShardContext shard, PutRequest request, QuorumSpec quorum, Targ
         return availabilityOf(node) == Availability.DOWN;
     }
 
-    /** The local storage answers for itself. */
+    /**
+     * This node always counts as available, because its storage will itself reject a write that it
+     * cannot store.
+     */
     private Availability availabilityOf(NodeId node) {
         return node.equals(self.node())
                 ? Availability.AVAILABLE

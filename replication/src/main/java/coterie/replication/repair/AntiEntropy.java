@@ -331,7 +331,11 @@ public final class AntiEntropy {
         publishStatus(status, 0, 0);
     }
 
-    /** What a shard fetches is not compared yet, and is handed over again after a cancellation. */
+    /**
+     * Notes as of when this shard has all of its peers' tombstones, after a round during a ring
+     * change. A shard that gains partitions notes nothing: rounds do not yet compare the records
+     * that it fetches, and it would hand them over again if the change were cancelled.
+     */
     private void noteRoundDuringRingChange() {
         ReplicaPlacement placement = shard.placement();
         if (!placement.isBuildingNewReplicas() || partitions.stream().anyMatch(placement::gains)) {

@@ -46,7 +46,10 @@ final class CounterCompactor {
     /** A fold takes two round trips, so this allows up to 640 maps a second if each is 100 ms. */
     private static final int MAX_FOLDS_IN_FLIGHT = 128;
 
-    /** Each has one page of maps in the queue of folds, so they take turns. */
+    /**
+     * The limit on partitions that are scanned at once. Each has one page of maps in the queue of
+     * folds, so the partitions take turns.
+     */
     private static final int MAX_RUNNING_PARTITIONS = 8;
 
     private final ShardContext shard;
@@ -60,7 +63,10 @@ final class CounterCompactor {
     private record Fold(
             PartitionId partition, Epoch epoch, FoldScan.Entry map, Consumer<Boolean> onResult) {}
 
-    /** At that time, a pass left maps whose totals were listed up to that commit. */
+    /**
+     * A partition's backlog: at {@code sinceNanos}, a pass could not fold some maps whose totals
+     * were listed up to {@code commit}.
+     */
     private record Unfolded(long commit, long sinceNanos) {}
 
     /**
@@ -122,7 +128,10 @@ final class CounterCompactor {
                         });
     }
 
-    /** The index has no times, so the backlog is as old as the first pass that left one of it. */
+    /**
+     * Records what a pass could not fold. The index stores no times, so the backlog's age counts
+     * from the first pass that left any of the maps that still remain.
+     */
     private void recordBacklog(PartitionId partition, LongSummaryStatistics leftCommits) {
         Unfolded earlier = unfolded.get(partition);
         if (leftCommits.getCount() == 0) {
@@ -159,7 +168,8 @@ final class CounterCompactor {
     }
 
     private void fold(Fold fold, Consumer<Boolean> onDone) {
-        // With a peer down, listing again would only hide the age of the backlog.
+        // Skip the map while a peer is down. The fold would fail, and listing the totals again
+        // would give them a new commit, which hides the age of the backlog.
         if (!fold.epoch.equals(shard.epoch())
                 || !isFinal(fold.partition, fold.map)
                 || !peersOf(fold.partition, fold.map).stream().allMatch(shard::isResponsive)) {
@@ -176,7 +186,10 @@ final class CounterCompactor {
         return shard.placement().readReplicas(partition).followers(map.replicaCount());
     }
 
-    /** An empty list needs no proof. Waiting for one would only delay the next listing. */
+    /**
+     * Whether the map's listed totals are final, because a purge proof covers the list. An empty
+     * list needs no proof, and waiting for one would only delay the next listing.
+     */
     private boolean isFinal(PartitionId partition, FoldScan.Entry map) {
         return map.totals().isEmpty() || isCoveredByPurgeProof.test(partition, map.commit());
     }
@@ -291,7 +304,10 @@ final class CounterCompactor {
             sendToPeers(Phase.DROP, () -> finish(true));
         }
 
-        /** The patches that replicate a large map's updates do not carry a fold. */
+        /**
+         * Sends the folded map to the other replicas. Updates of a large map are replicated as
+         * patches, which do not carry a fold, so the next write would not spread it.
+         */
         private void replicate(StoredRecord folded) {
             for (NodeId peer : peers) {
                 call(

@@ -16,7 +16,10 @@ import java.util.Map;
  */
 final class DeclinedTombstones {
 
-    /** This many declined keys in a row are a sample of a collection, and hashes of a bucket. */
+    /**
+     * A pass skips the rest of a collection after this many of its keys were declined in a row, and
+     * the rest of a bucket after this many of its key hashes were.
+     */
     static final int SAMPLE_SIZE = PurgePass.MAX_BATCH_TOMBSTONES / 2;
 
     private final Map<String, Integer> hashesByBucket = new HashMap<>();
@@ -47,7 +50,10 @@ final class DeclinedTombstones {
                         || hashesByBucket.getOrDefault(row.key().bucket(), 0) >= SAMPLE_SIZE);
     }
 
-    /** A feed does not retain long contexts, so they are no part of a sample. */
+    /**
+     * Whether the row is a tombstone, and not a long context to prune. A change feed makes replicas
+     * retain only tombstones, so contexts neither count in a sample nor are skipped.
+     */
     private static boolean isTombstone(TombstoneScan.Entry row) {
         return row.prunableEntries().isEmpty();
     }

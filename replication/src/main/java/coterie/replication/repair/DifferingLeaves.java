@@ -33,7 +33,9 @@ final class DifferingLeaves {
     private static final int LONG_SPAN_LEAVES =
             TreeShape.MAX_BASE_LEAVES / RepairSession.MAX_CONCURRENT_SEARCHES;
 
-    /** Further leaves are left for a later session to rehash. */
+    /**
+     * The limit on recorded differences. Leaves beyond it are left for a later session to rehash.
+     */
     private static final int MAX_DIFFERENCES = TreeShape.MAX_BASE_LEAVES;
 
     private final BitSet differing = new BitSet();

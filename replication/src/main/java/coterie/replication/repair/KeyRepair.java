@@ -66,7 +66,8 @@ final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
         if (local.needsRecovery()) {
             corruptRecords.recoverRecord(key());
         }
-        // The peer has been damaged since it listed the key.
+        // The peer listed the key, but has since lost records to corruption, and neither side has
+        // the key now. It may be lost and not absent, so the session must not verify.
         if (remote.isUndecided()
                 && remote.record().siblings().context().isEmpty()
                 && local instanceof RecordLookup.Missing) {

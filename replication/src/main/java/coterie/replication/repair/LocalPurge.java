@@ -56,7 +56,8 @@ final class LocalPurge {
         if (requested.isEmpty()) {
             listener.accept(dropped);
         }
-        // One commit takes one place in the writer's queue, which clients' writes share.
+        // All purges go into one commit, so that they take only one place in the storage writer's
+        // queue, which they share with clients' writes.
         List<CommitStep> steps = new ArrayList<>();
         for (int i = 0; i < requested.size(); i++) {
             int index = i;
@@ -81,7 +82,9 @@ final class LocalPurge {
     }
 
     /**
-     * If an invalid message has no times, the replicas have at least kept the entry long enough.
+     * Returns the latest purge time at which another replica stored the entry. If an invalid
+     * request lacks these times, the result is the latest possible one: each replica has kept the
+     * entry for at least the minimum age of a tombstone.
      */
     private long storedElsewhere(int index) {
         return storedElsewhereMillis.size() == requested.size()

@@ -51,7 +51,8 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
             new LossAcceptance(shard, bucket, timeoutNanos, listener).askMembers();
             return;
         }
-        // The ranges come last, because their new epoch resets what members know of strong keys.
+        // The members are asked before the ranges are accepted. Accepting them begins a new epoch,
+        // which resets what the members know about lost strong keys.
         Command acceptRanges = new Command.AcceptLostRanges(shard.epoch(), bucket);
         Consumer<Result> next =
                 result ->
@@ -115,7 +116,9 @@ public final class LossAcceptance extends Operation<LossAcceptance.Result> {
     }
 
     /**
-     * Strong keys that may yet be repaired are given up only if the operator can mean nothing else.
+     * Combines the replies. Strong keys that are missing, but may yet be repaired, are given up
+     * only if there was no other loss to accept. Otherwise the operator may have meant only that
+     * loss.
      */
     private Result result() {
         if (hasUnreportedLoss) {

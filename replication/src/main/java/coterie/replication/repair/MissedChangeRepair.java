@@ -36,8 +36,8 @@ public final class MissedChangeRepair {
 
     /** Starts the comparisons that the current metadata needs. */
     public void reconcile() {
-        // A comparison during a handover may miss its records, and the end of a handover begins no
-        // epoch.
+        // A comparison during a handover may miss records that have yet to arrive. The end of a
+        // handover begins no epoch, so clear the epoch to make poll() require new comparisons.
         if (!shard.placement().isRebalanceComplete()) {
             epoch = null;
         }
@@ -47,7 +47,10 @@ public final class MissedChangeRepair {
         }
     }
 
-    /** Until former replicas have handed over their records, the current ones may all lack one. */
+    /**
+     * Returns the partitions to compare now. None is due until the former replicas have handed over
+     * their records, because all current replicas may lack one of those, and still be equal.
+     */
     private Set<PartitionId> due() {
         Set<PartitionId> uncompared =
                 shard.rings().metadata().membership().missedChanges().uncomparedOn(shard.self());

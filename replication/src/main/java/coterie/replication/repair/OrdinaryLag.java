@@ -32,7 +32,7 @@ public final class OrdinaryLag {
     private final Map<PartitionPeer, Long> uncomparedSinceNanos = new TreeMap<>();
     private final Map<PartitionPeer, Long> pendingSinceNanos = new TreeMap<>();
 
-    /** Only a comparison that begins later counts. */
+    /** For each partition, the time after which a comparison must begin in order to end its lag. */
     private final Map<PartitionId, Long> requiredAtNanos = new TreeMap<>();
 
     private boolean isPolling;
@@ -74,7 +74,11 @@ public final class OrdinaryLag {
         }
     }
 
-    /** No comparison has covered a write that only fallbacks held. The delay lets it be stored. */
+    /**
+     * Requires new comparisons of a partition when a fallback delivers a hint. Earlier comparisons
+     * could not cover a write that only fallbacks held. The new ones must begin after a delay, so
+     * that this replica has stored the hint by then.
+     */
     public void onHintReceived(NodeId from, WriteRequest.DeliverHint hint) {
         PartitionId partition = shard.rings().partitionOf(hint.key());
         if (!shard.placement().isReplica(partition, from, hint.record().replicaCount())) {
@@ -114,7 +118,10 @@ public final class OrdinaryLag {
                 });
     }
 
-    /** False for a stopped shard too, because its hints are out of sight. */
+    /**
+     * Whether no member lags behind this shard. It is false while the shard's storage is stopped,
+     * because its hints cannot be read.
+     */
     public boolean isKnownToBeZero() {
         List<Lag> lags = new ArrayList<>();
         report(lags::add);

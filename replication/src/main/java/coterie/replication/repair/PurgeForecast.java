@@ -10,11 +10,15 @@ package coterie.replication.repair;
 final class PurgeForecast {
 
     /**
-     * The inverse of that share. Waits are rounded down, so a purge can cost twice as many rows.
+     * A pass is worthwhile once one row in this many is due. Waits are rounded down to a power of
+     * two, so a pass may read up to twice as many rows for each purge.
      */
     static final int ROWS_PER_PURGE = 16;
 
-    /** Scanning this slowly costs nothing, so a small index never waits long. */
+    /**
+     * A pass also starts once this time has passed for each row, however few are due. Scanning at
+     * that rate costs almost nothing, and a small index then never waits long.
+     */
     static final long IDLE_MILLIS_PER_ROW = 100;
 
     /** Element i counts the rows that are due between 2^i and 2^(i + 1) ms after the start. */
@@ -52,7 +56,8 @@ final class PurgeForecast {
      *     due sooner than all others
      */
     boolean isPassWorthwhile(long nowMillis, boolean mayBeUnblocked, double growth) {
-        // After a step back of the clock, the rows' times say nothing about the new rows.
+        // If the wall clock was set back, new rows may be due long before those in this forecast.
+        // The step therefore counts as elapsed time, so that it does not delay the next pass.
         long elapsedMillis = Math.abs(nowMillis - startMillis);
         long dueRows = mayBeUnblocked ? blockedRows : 0;
         for (int i = 0; i < rowsByWait.length && (1L << i) <= elapsedMillis; i++) {

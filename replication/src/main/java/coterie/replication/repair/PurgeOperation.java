@@ -140,7 +140,11 @@ final class PurgeOperation extends Operation<Set<Key>>
         purges = narrowed;
     }
 
-    /** Every replica learns the latest, because the one that stored it may be rolled back. */
+    /**
+     * Keeps the latest time at which any replica stored each tombstone. The drop request carries it
+     * to all replicas for their purge watermarks, because the replica that stored the tombstone
+     * last may later be rolled back, and must then learn that time from the others.
+     */
     private void mergeStoredTimes(List<Long> storedByPeer) {
         List<Long> known = storedAtMillis;
         storedAtMillis =

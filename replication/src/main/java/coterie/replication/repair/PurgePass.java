@@ -23,7 +23,7 @@ final class PurgePass {
 
     static final int MAX_BATCH_TOMBSTONES = RepairRequest.MAX_TOMBSTONES;
 
-    /** Fewer, because each carries a long context. */
+    /** A batch holds fewer contexts than tombstones, because each of those contexts is long. */
     private static final int MAX_BATCH_CONTEXTS = 32;
 
     private static final int PAGE_ROWS = 256;
@@ -60,7 +60,9 @@ final class PurgePass {
         return isScanned && runningTurns == 0;
     }
 
-    /** Null if the storage was too busy for a part of the pass. */
+    /**
+     * The forecast for the next pass, or null if this one missed rows because the storage was busy.
+     */
     @Nullable PurgeForecast forecast() {
         return hasMissedRows ? null : forecast;
     }
@@ -154,7 +156,10 @@ final class PurgePass {
                 .schedule(pauseNanos, () -> collector.findPurgeable(partition, keys, onFound));
     }
 
-    /** A proposal has one replica count, and either tombstones or contexts. */
+    /**
+     * Proposes the entries, in several batches if necessary. The entries of one batch have the same
+     * replica count, and are either all tombstones or all contexts.
+     */
     private void propose(List<PurgeLookup.Entry> entries, Runnable onDone) {
         if (entries.isEmpty()) {
             onDone.run();

@@ -226,7 +226,8 @@ public final class RepairResponder {
                                     versions.add(ExpectedVersion.of(entry.key(), found.record()));
                                 } else if (entry.lookup() instanceof RecordLookup.Corrupt) {
                                     repairContext.corruptRecords().recoverRecord(entry.key());
-                                    // No record has this digest, so the peer asks for the key.
+                                    // List the corrupt key with a digest that no record has, so
+                                    // that the peer sees a difference and repairs the key.
                                     versions.add(
                                             new ExpectedVersion(entry.key(), VersionDigest.NONE));
                                 }

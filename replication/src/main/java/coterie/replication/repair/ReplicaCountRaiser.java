@@ -57,7 +57,10 @@ public final class ReplicaCountRaiser {
     private final JobQueue<Pass, Boolean> jobs;
     private final Map<String, Pass> passes = new TreeMap<>();
 
-    /** Only a comparison that begins later counts. */
+    /**
+     * When each partition's scan ended. Only a comparison that begins later is certain to copy the
+     * records that the scan has raised.
+     */
     private final Map<PartitionId, Long> scannedAtNanos = new TreeMap<>();
 
     private Map<String, Goal> drained = Map.of();
@@ -75,7 +78,10 @@ public final class ReplicaCountRaiser {
             return goals;
         }
 
-        /** A record with fewer replicas was written with its own N, and keeps it. */
+        /**
+         * The lowest n of the bucket's current and earlier settings. A record with fewer replicas
+         * was written with its own N, and is not raised.
+         */
         private int lowestN() {
             return Math.min(n, change.earlierW().firstKey());
         }
@@ -84,7 +90,10 @@ public final class ReplicaCountRaiser {
             return lowestN() <= replicaCount && replicaCount < n;
         }
 
-        /** It carries no value, so it cannot restore a record that was purged since the scan. */
+        /**
+         * The update that raises a record's replica count. It carries no value, so it cannot
+         * restore a record that was purged since the scan.
+         */
         private Merge merge() {
             return new Merge(new ReplicatedRecord(Siblings.NONE, n), false);
         }
@@ -125,7 +134,8 @@ public final class ReplicaCountRaiser {
     /** Starts the passes that the current metadata needs. */
     public void reconcile() {
         Map<String, Goal> goals = Goal.allIn(shard.rings().metadata());
-        // A pass outlives an operator's order to forget the change, but not another n.
+        // If an operator has told the cluster to forget the change, its pass still runs to the end,
+        // unless the bucket's n has changed again.
         passes.values()
                 .removeIf(pass ->
                         !goals.containsKey(pass.plan.bucket)
@@ -168,7 +178,8 @@ public final class ReplicaCountRaiser {
      * Reads only one record if the Merkle trees show that no record of any bucket needs raising.
      */
     private void scanNextPartition(Pass pass, Consumer<Boolean> onEnded) {
-        // A shard that is being refilled may still receive records of the earlier n.
+        // A final pass waits while the shard is being refilled, or may have been rolled back,
+        // because repair may still bring it records with the earlier n.
         if (!hasWork(pass)
                 || (pass.plan.isFinal
                         && !(shard.isRollbackCheckDone() && shard.trust().isVerified()))) {

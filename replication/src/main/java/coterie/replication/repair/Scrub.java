@@ -49,7 +49,10 @@ public final class Scrub {
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
-    /** Adding checksums may have to wait for days, until an upgrade is final. */
+    /**
+     * The pause before the scrub tries again to add checksums. It is long because the storage may
+     * reject that for days, until an upgrade is final.
+     */
     private static final long CHECKSUM_RETRY_NANOS = 10 * SECOND_NANOS;
 
     private final ShardContext shard;
@@ -58,8 +61,8 @@ public final class Scrub {
     private final CorruptKeys lostRegisters;
 
     /**
-     * The records are read from here on first, so that a node that restarts often reaches all of
-     * them.
+     * The key at which a pass begins to read the records, before it wraps around. Each start of the
+     * node picks it at random, so that a node that restarts often still reaches all records.
      */
     private byte[] firstRecordKey = new byte[Short.BYTES];
 
@@ -137,7 +140,8 @@ public final class Scrub {
             currentPass = this;
             progress = new Progress(true, 0, 0, progress.untracked());
             if (!shard.engine().hasAllChecksums()) {
-                // The comparison with the indexes follows pages in any order.
+                // Without checksums, rows are compared with the indexes, which reads pages in any
+                // order. So the pages of all tables are validated first.
                 addAllTables(ScrubScan.Action.CHECK_PAGES);
             }
             sections.add(new ScrubScan(ScrubScan.Action.CHECK_ROWS, ShardTable.REGISTERS));
@@ -211,7 +215,10 @@ public final class Scrub {
             schedule(Math.max(pauseNanos, shard.budget().spend(result.bytes())), this::step);
         }
 
-        /** Hinted handoff replaces a corrupt hint with a pending repair. */
+        /**
+         * Starts the repair of a corrupt record or register. A corrupt hint needs none here,
+         * because hinted handoff replaces it with a pending repair.
+         */
         private void repair(ShardTable table, Key key) {
             shard.recordEvent(Event.SCRUB_FOUND_CORRUPTION);
             if (table == ShardTable.RECORDS) {

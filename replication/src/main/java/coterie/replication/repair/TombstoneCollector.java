@@ -43,7 +43,10 @@ public final class TombstoneCollector {
     private static final long MAX_INTERVAL_NANOS = 10_000_000_000L;
     private static final int REVIEWS_PER_GRACE_PERIOD = 4;
 
-    /** Without a new proof, passes still run this seldom, to find out how old the backlog is. */
+    /**
+     * While no new proof completes, for example because a member is down, a pass still runs after
+     * this many grace periods, to find out how old the backlog is.
+     */
     private static final int GRACE_PERIODS_PER_SURVEY = 16;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -212,8 +215,9 @@ public final class TombstoneCollector {
     }
 
     /**
-     * Until a tombstone is flushed, the tables still hold its value, which a lost log would
-     * uncover.
+     * Whether the partition's proof covers the commit, and the commit has been flushed. Until a
+     * tombstone is flushed, the tables still hold the deleted value, which would reappear if the
+     * commit log were lost after the other replicas had purged the tombstone.
      */
     private boolean isCoveredByPurgeProof(PartitionId partition, long commit) {
         PurgeProof proof = proofs.get(partition);
@@ -228,7 +232,10 @@ public final class TombstoneCollector {
                 && isCoveredByPurgeProof(partition, row.commit());
     }
 
-    /** When the row is old enough, by the wall clock. A change feed retains only tombstones. */
+    /**
+     * The wall time at which the row is old enough to be purged. A change feed's retention delays
+     * only tombstones, and not the pruning of contexts.
+     */
     long dueMillis(TombstoneScan.Entry row) {
         long feedMillis =
                 row.prunableEntries().isEmpty() ? shard.feedRetentionMillis(row.key()) : 0;
@@ -317,8 +324,8 @@ public final class TombstoneCollector {
                     }
                     List<@Nullable Approval> approvals = new ArrayList<>(proposed.size());
                     for (Purge purge : proposed) {
-                        // A key that is repeated is approved once, because a commit changes it
-                        // once.
+                        // If the request repeats a key, only its first occurrence is approved,
+                        // because one commit may change each key only once.
                         PurgeLookup.Entry own = local.remove(purge.expected().key());
                         approvals.add(own == null ? null : approve(purge, own));
                     }

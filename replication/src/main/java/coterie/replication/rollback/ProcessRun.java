@@ -26,12 +26,18 @@ public record ProcessRun(long id, long checkpoint, long position, long runOrder)
 
     private static final long DIRECTORY_BITS = (1 << 24) - 1;
 
-    /** The random part tells runs apart. The rest says to which directory the run belongs. */
+    /**
+     * Creates a run id. Its high bits are random, and tell runs apart. Its low bits come from the
+     * directory's id, so that a starting node can tell to which directory a reported run belongs.
+     */
     public static long newId(long directoryId, long random) {
         return (random & ~DIRECTORY_BITS) | (directoryId & DIRECTORY_BITS);
     }
 
-    /** False for the runs of releases before 0.10.0, whose ids are entirely random. */
+    /**
+     * Whether this run used the directory with this id. It is false for the runs of releases before
+     * 0.10.0, whose ids are entirely random.
+     */
     boolean belongsTo(long directoryId) {
         return id == newId(directoryId, id);
     }

@@ -22,7 +22,10 @@ public record PurgeClock(long millis, List<Period> periods) {
 
     public static final PurgeClock NONE = new PurgeClock(0, List.of());
 
-    /** Beyond this, the two adjacent periods with the closest offsets become one. */
+    /**
+     * The limit on stored periods. To add another, the clock merges the two adjacent periods with
+     * the closest offsets.
+     */
     static final int MAX_PERIODS = 16;
 
     /** Offsets that differ by no more than this belong to one period. */
@@ -94,17 +97,20 @@ public record PurgeClock(long millis, List<Period> periods) {
         periods.set(best - 1, periods.get(best - 1).union(removed));
     }
 
-    /** The latest purge time at which the wall clock can have shown this. */
+    /** The latest purge time at which the wall clock can have shown {@code wallMillis}. */
     long latestAt(long wallMillis) {
         return wallMillis + nearest(wallMillis).mapToLong(Period::maxOffset).max().orElse(0);
     }
 
-    /** The earliest purge time at which the wall clock can have shown this. */
+    /** The earliest purge time at which the wall clock can have shown {@code wallMillis}. */
     long earliestAt(long wallMillis) {
         return wallMillis + nearest(wallMillis).mapToLong(Period::minOffset).min().orElse(0);
     }
 
-    /** A clock that was set back shows a time in several periods. */
+    /**
+     * Returns the periods that contain the wall time, or else the closest ones. There can be
+     * several, because a clock that was set back shows the same time again.
+     */
     private Stream<Period> nearest(long wallMillis) {
         long distance =
                 periods.stream().mapToLong(period -> period.distanceTo(wallMillis)).min().orElse(0);

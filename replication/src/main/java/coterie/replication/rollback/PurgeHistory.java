@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * What a data directory records about purges, as part of its {@link RunHistory}.
  *
  * @param watermarkMillis see {@link PurgeWatermark}
- * @param wasRefused whether the directory was refused as outdated, and has not passed a check since
+ * @param wasRefused whether a start was refused because the directory was rolled back past a purge,
+ *     and the directory has not passed a check since
  * @param acceptance the last time that an operator overruled such a refusal, if ever
  */
 public record PurgeHistory(
@@ -21,9 +22,9 @@ public record PurgeHistory(
     public static final PurgeHistory NONE = new PurgeHistory(PurgeClock.NONE, 0, false, null);
 
     /**
-     * An operator let an outdated copy serve.
+     * An operator's decision to let a directory serve although it was rolled back past a purge.
      *
-     * @param copyId the {@link RunHistory#copyId} of the accepted copy
+     * @param copyId the {@link RunHistory#copyId} of the accepted directory
      * @param atMillis the wall time of the acceptance
      */
     public record Acceptance(long copyId, long atMillis) {}

@@ -5,8 +5,8 @@ import coterie.replication.transport.message.RollbackMessage.PurgeReport;
 
 /**
  * The latest {@linkplain PurgeClock purge time} at which a replica stored a tombstone that has been
- * purged since. A copy of a data directory that was current after that time has every purged
- * tombstone that concerns it.
+ * purged since. A rolled-back data directory that was current after that time already has the
+ * purged tombstones of its keys, so it cannot bring their deleted values back.
  *
  * <p>Only a real purge raises the watermark, and members learn it from each other. It changes on
  * the first shard's mailbox, and may be read from any thread.
@@ -37,7 +37,8 @@ public final class PurgeWatermark {
                 Math.max(
                         Math.max(wallMillis, millis),
                         Math.max(stored.millis(), history.currentAtMillis()));
-        // The previous run may have written for this long after its last save.
+        // The previous run may have stored tombstones and hints for this long after it last saved
+        // the clock, so its last period must cover their timestamps too.
         long unsavedMillis = RollbackGuard.CHECKPOINT_INTERVAL_NANOS / NANOS_PER_MILLI;
         this.clock = stored.withReading(wallMillis, startMillis, unsavedMillis);
     }
@@ -61,12 +62,12 @@ public final class PurgeWatermark {
         return startMillis + (environment.nanos() - startNanos) / NANOS_PER_MILLI;
     }
 
-    /** The latest purge time at which this node's wall clock can have shown this. */
+    /** The latest purge time at which this node's wall clock can have shown the given time. */
     public long toPurgeTime(long wallMillis) {
         return Math.min(nowMillis(), clock.latestAt(wallMillis));
     }
 
-    /** The same moment by this node's wall clock, as it is set now. */
+    /** Converts a purge time to this node's wall clock, as that clock is set now. */
     public long toWallTime(long purgeMillis) {
         return environment.wallMillis() - (nowMillis() - purgeMillis);
     }
@@ -75,7 +76,10 @@ public final class PurgeWatermark {
         return new PurgeReport(nowMillis(), millis);
     }
 
-    /** Returns whether the watermark has risen. */
+    /**
+     * Advances purge time and the watermark to the reported ones, if those are later. Returns
+     * whether the watermark has risen.
+     */
     boolean merge(PurgeReport report) {
         long reportedMillis = Math.max(report.nowMillis(), report.watermarkMillis());
         if (reportedMillis > MAX_MILLIS) {
@@ -94,7 +98,10 @@ public final class PurgeWatermark {
         return rises;
     }
 
-    /** Notices a jump of the wall clock, so it must be called regularly. */
+    /**
+     * Records the current offset between the wall clock and purge time. It must be called
+     * regularly, because a jump of the wall clock is known only to lie between two calls.
+     */
     PurgeClock readClocks() {
         long nowNanos = environment.nanos();
         long elapsedMillis = (nowNanos - lastReadingNanos) / NANOS_PER_MILLI;

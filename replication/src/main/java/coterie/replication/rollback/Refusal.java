@@ -2,17 +2,20 @@ package coterie.replication.rollback;
 
 import coterie.ring.NodeId;
 
-/** Why a data directory from the past must not serve. */
+/** Why a starting node must not serve from a data directory that was rolled back or replaced. */
 public sealed interface Refusal {
 
     /**
-     * It could bring deleted values back. Both times are {@linkplain PurgeClock purge times}.
+     * The directory was rolled back past a purge: it may hold values whose tombstones the other
+     * members have purged, and repair would spread those values again. Both times are
+     * {@linkplain PurgeClock purge times}.
      *
-     * @param copyId what an operator names to accept the risk
-     * @param currentAtMillis when it was last known to be current
+     * @param copyId the id that an operator passes to {@code --accept-old-copy} to accept the risk
+     * @param currentAtMillis when the directory was last known to be current
      * @param watermarkMillis when a tombstone was stored that has been purged since
      * @param reporter the member that knows of that purge
-     * @param isReadmitted whether it also needs an operator's consent to displace another directory
+     * @param isReadmitted whether the directory also needs an operator's consent to displace
+     *     another directory
      */
     record Outdated(
             long copyId,
@@ -22,9 +25,12 @@ public sealed interface Refusal {
             boolean isReadmitted)
             implements Refusal {}
 
-    /** An earlier start found it outdated, and no member has replied to check that again. */
+    /**
+     * An earlier start found that the directory was rolled back past a purge, and no member has
+     * replied during this start, so the node cannot check that again.
+     */
     record Unchecked(long copyId, boolean isReadmitted) implements Refusal {}
 
-    /** It would displace a younger directory. */
+    /** A younger directory has taken over as this member's, and this one would displace it. */
     record Replaced() implements Refusal {}
 }

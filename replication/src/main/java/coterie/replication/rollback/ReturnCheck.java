@@ -13,16 +13,18 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a starting node's data directory may serve. The {@link #verdict} is a pure
  * function of what the directory recorded, what the members replied, and how long that took.
  *
- * <p>A directory is <em>rolled back</em> if a member remembers progress that it lacks. It is
- * <em>outdated</em> if, besides, a tombstone was stored after it was last current, and has been
- * purged. An ordinary restart is never outdated, because purges wait for a node that is down.
+ * <p>A directory is <em>rolled back</em> if a member remembers progress that it lacks. Repair can
+ * supply the missing writes, unless the directory is rolled back <em>past a purge</em>: a tombstone
+ * was stored after the directory was last current, and has since been purged. The directory could
+ * then bring the deleted value back, so it is refused. That never happens after an ordinary
+ * restart, because purges wait for a node that is down.
  *
  * @param history what the directory recorded before this run
  * @param currentAtMillis when it was last current, given the hints that it holds; 0 if it is new
  * @param isCopy whether its files were copied. Any one member may then be the only witness of a
  *     rollback, so all must reply
  * @param isReadmitted whether an operator lets it displace a younger directory
- * @param isAccepted whether an operator lets it serve even if it is outdated
+ * @param isAccepted whether an operator lets it serve even if it was rolled back past a purge
  */
 record ReturnCheck(
         RunHistory history,
@@ -42,8 +44,10 @@ record ReturnCheck(
      *
      * @param witnessed the latest run of this node that the member has recorded
      * @param watermarkMillis its {@link PurgeWatermark}
-     * @param guessedMillis what releases before 0.9.0 kept instead, which proves no purge
-     * @param isLate whether all members had replied before, so that this one has joined since
+     * @param guessedMillis the estimate that releases before 0.9.0 kept instead of a watermark,
+     *     which does not prove that anything was purged
+     * @param isLate whether the reply arrived after all members had replied, which means that its
+     *     sender has joined the cluster during this run
      */
     record Reply(
             NodeId member,
@@ -65,7 +69,8 @@ record ReturnCheck(
             @Nullable Registration otherDirectory) {}
 
     /**
-     * @param isTrusted whether a copy no longer waits for all members
+     * @param isTrusted whether a copied directory is trusted, for example at an operator's request,
+     *     and so no longer waits for all members
      * @param isLossRecorded whether the shards have durably recorded a rollback
      * @param hasServed whether an earlier verdict was to serve, which only new evidence revokes
      */
@@ -89,14 +94,18 @@ record ReturnCheck(
         CHECKING,
 
         /**
-         * Like {@link #CHECKING}, but it may be outdated, so it shares no records with any member.
+         * Like {@link #CHECKING}, but it may be rolled back past a purge, so it shares no records
+         * with any member.
          */
         QUARANTINED,
 
         /** It was rolled back, and its shards must record that, so that they are repaired. */
         REPAIRING,
 
-        /** Like {@link #REPAIRING}, but a member that has not replied may yet prove it outdated. */
+        /**
+         * Like {@link #REPAIRING}, but it shares no records, because a member that has not replied
+         * may yet prove that it was rolled back past a purge.
+         */
         REPAIRING_IN_QUARANTINE,
 
         /** It serves because the wait has ended, but no member has confirmed that it is current. */
@@ -114,20 +123,27 @@ record ReturnCheck(
 
     /**
      * @param refusal the cause of {@link State#REFUSED}
-     * @param awaited the members without whose replies a copy does not serve
+     * @param awaited the members that must still reply before a copied or previously refused
+     *     directory may serve
      * @param risk why a directory that is not refused may still bring deleted keys back
      */
     record Verdict(State state, @Nullable Refusal refusal, List<NodeId> awaited, Risk risk) {}
 
     enum Risk {
         NONE,
-        /** It is outdated, and an operator has accepted that. */
+        /** The directory was rolled back past a purge, and an operator has accepted that. */
         ACCEPTED,
-        /** An older release may have purged later tombstones, but kept no evidence. */
+        /**
+         * The directory was rolled back, and a release before 0.9.0 may have purged tombstones that
+         * it lacks. Those releases kept no evidence of their purges.
+         */
         UNKNOWN
     }
 
-    /** A new directory has no past. */
+    /**
+     * Whether the directory has been current before. A new directory has not, and holds no values
+     * that it could bring back.
+     */
     boolean hasPast() {
         return currentAtMillis > 0;
     }
@@ -136,7 +152,11 @@ record ReturnCheck(
         return isCopy || isStillRefused();
     }
 
-    /** It must not pass just because the members that refused it are down. */
+    /**
+     * Whether an earlier start was refused, and no operator has overruled that. The node then waits
+     * for all members. Otherwise it would pass the check whenever the members that know of the
+     * purge are down.
+     */
     boolean isStillRefused() {
         return hasPast() && history.purges().wasRefused() && !isAccepted;
     }
@@ -160,15 +180,17 @@ record ReturnCheck(
         List<NodeId> pending =
                 members.others.stream().filter(member -> !replied.contains(member)).toList();
         boolean isRolledBack = !lostRuns(replies).isEmpty();
-        // One witness proves a rollback, but a refusal can be lifted only by all.
+        // A copied directory stops waiting once one reply proves a rollback. A directory that was
+        // refused before keeps waiting, because any silent member may know of the purge.
         boolean awaitsAll =
                 awaitsAllMembers()
                         && !progress.isTrusted
                         && !progress.hasServed
                         && !members.removed.containsAll(pending)
                         && (!isRolledBack || isStillRefused());
-        // One member may know of the rollback, and only another one of the purge. A copy that has
-        // heard of a later purge therefore shares nothing until every possible witness has replied.
+        // One member may know of the rollback, and only another one of the purge. A copied
+        // directory that has heard of a purge after it was last current therefore shares no records
+        // until every possible witness has replied.
         boolean mayBeOutdated =
                 !progress.hasServed && !isAccepted && (isFromThePast || purge != null);
         boolean isQuarantined =
@@ -226,7 +248,11 @@ record ReturnCheck(
         return !history.isConsistentWith(reply.witnessed.withPosition(0));
     }
 
-    /** A member that has joined during this run knows of purges in which this run took part. */
+    /**
+     * Returns the refusal for the latest purged tombstone that the directory may lack, or null. A
+     * member that has joined during this run also reports purges in which this run took part, so
+     * its watermark counts only if its reply shows a rollback as well.
+     */
     private Refusal.@Nullable Outdated laterPurge(Collection<Reply> replies) {
         return replies.stream()
                 .filter(reply -> hasPast() && reply.watermarkMillis >= currentAtMillis)
@@ -252,9 +278,12 @@ record ReturnCheck(
     }
 
     /**
-     * A directory can be registered before any member has stored its run. No run of this directory
-     * is ordered before a registration or run that it heard of while it was new. It may not have
-     * heard of the registered directory's last runs, so for that one only the registration counts.
+     * Whether a younger directory has taken over as this member's: the metadata registers another
+     * directory, and that registration or a run of some other directory is ordered after this
+     * directory's first run. The registration counts because it can exist before any member has
+     * stored a run of the successor. The runs of the registered directory do not count, because it
+     * may be the predecessor. A new directory orders itself after the registration and the runs
+     * that it hears of, but may never have heard of its predecessor's last runs.
      */
     private boolean isReplaced(Collection<Reply> replies, @Nullable Registration other) {
         return other != null

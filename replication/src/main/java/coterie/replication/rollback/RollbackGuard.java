@@ -29,17 +29,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that this node's data directory was restored from a copy. Its {@link Witness} lets the
- * other members do the same.
+ * Detects that this node's data directory was rolled back, for example to a backup. Its
+ * {@link Witness} lets the other members do the same.
  *
- * <p>A restored directory would reuse dots and break its Paxos promises. So each run of a node
+ * <p>A rolled-back directory would reuse dots and break its Paxos promises. So each run of a node
  * ({@link ProcessRun}) has a random id, and the node reports that id and its storage position to
  * other members, its witnesses, before it acknowledges a write. A starting node queries all
  * members. If one has recorded more progress than the directory contains, the node counts as having
  * lost its disk. (Matetic et al., "ROTE", USENIX Security 2017, protect enclaves in the same way.)
  *
- * <p>This class gathers the replies, and acts on the verdict of the {@link ReturnCheck}. A
- * directory with a past shares no record with a member before that member has responded.
+ * <p>This class gathers the replies, and acts on the verdict of the {@link ReturnCheck}. Unless its
+ * directory is new, the node shares no record with a member before that member has responded,
+ * because it could otherwise spread values that were deleted.
  *
  * <p>A member learns of the new run only after its reply has been processed, so that a crash in
  * between cannot hide a rollback. The shards keep their incarnations only after every member has
@@ -65,7 +66,10 @@ public final class RollbackGuard implements RollbackWitnesses {
     /** How often an idle node records that its directory is still current. */
     static final long IDLE_SAVE_NANOS = 600_000_000_000L;
 
-    /** How far a rollback has been handled. This run stays unannounced while it is recorded. */
+    /**
+     * Whether the shards have durably recorded a detected rollback. Until they have, this run is
+     * not announced to the members, whose records of earlier runs are the only evidence.
+     */
     private enum Loss {
         NONE,
         RECORDING,
@@ -141,7 +145,11 @@ public final class RollbackGuard implements RollbackWitnesses {
                         this::onSaved);
     }
 
-    /** A hint can be newer than the last save, and yet hold a value that was deleted before it. */
+    /**
+     * Returns the purge time up to which the directory counts as current: the saved time, or the
+     * start of the request behind its oldest hint if that is earlier. A hint that was stored after
+     * the last save can still hold a value that was deleted before that save.
+     */
     private static long currentAtMillis(RunHistory history, OptionalLong hintedMillis) {
         return history.currentAtMillis() <= 0 || hintedMillis.isEmpty()
                 ? history.currentAtMillis()
@@ -182,11 +190,15 @@ public final class RollbackGuard implements RollbackWitnesses {
 
     /** Whether this node may send requests and replies to the member. Thread-safe. */
     public boolean mayShareRecordsWith(NodeId member) {
-        // In the opposite order of their updates.
+        // updateStatus() publishes the verdict before it shrinks the set. Reading them in the
+        // opposite order ensures that a member's removal is seen together with its verdict.
         return !uncheckedMembers.contains(member) && !verdict.state().isQuarantined();
     }
 
-    /** Whether the directory may displace another: it is new, or a member has let it pass. */
+    /**
+     * Whether this directory may replace the one that the metadata registers for this member. It
+     * may if it is new, or if the check has found it current.
+     */
     public boolean mayTakeOver() {
         return !check.hasPast() || isCurrent();
     }
@@ -210,7 +222,10 @@ public final class RollbackGuard implements RollbackWitnesses {
         return check.history().copyId();
     }
 
-    /** The last time that an operator let this directory serve although it was outdated. */
+    /**
+     * The last time that an operator let this directory serve although it was rolled back past a
+     * purge.
+     */
     public @Nullable Acceptance acceptance() {
         return acceptance;
     }
@@ -257,8 +272,9 @@ public final class RollbackGuard implements RollbackWitnesses {
     }
 
     /**
-     * Saves the member's position, because the member may be about to be restored. Also reports
-     * this node's position to another witness, in case only the disconnected member knew it.
+     * Saves the member's position, because its directory may be rolled back while it is down. Also
+     * reports this node's position to another witness, in case only the disconnected member knew
+     * it.
      */
     public void onDisconnected(NodeId member) {
         disconnectedMembers.add(member);
@@ -284,7 +300,8 @@ public final class RollbackGuard implements RollbackWitnesses {
         pendingMembers.removeAll(membersStoringThisRun);
         pendingMembers.removeAll(disconnectedMembers);
         pendingMembers.forEach(this::sendWitnessRequest);
-        // A lost query must not keep a member that has just connected in quarantine for long.
+        // This node holds back its messages to a member until that member replies. While any is
+        // unchecked, retry without backing off, so that a lost query delays them only briefly.
         boolean isUrgent = port.otherMembers().stream().anyMatch(uncheckedMembers::contains);
         environment.schedule(
                 RETRY_BACKOFF.maxDelayNanos(isUrgent ? 0 : attempts),
@@ -312,7 +329,11 @@ public final class RollbackGuard implements RollbackWitnesses {
         }
     }
 
-    /** The members' evidence of a rollback must stay until the directory has recorded it. */
+    /**
+     * Whether this node may ask members to store this run. A member then reports this run instead
+     * of the one that proves a rollback. So the shards must record the rollback first, or a crash
+     * would leave no evidence of it.
+     */
     private boolean mayAnnounceRun() {
         return isRunSaved
                 && verdict.state() != State.REFUSED
@@ -325,8 +346,9 @@ public final class RollbackGuard implements RollbackWitnesses {
     }
 
     /**
-     * One member may know of a successor, and another not. If that one stored this run, the
-     * successor would count as rolled back, and lose its vote.
+     * Whether a younger directory may have replaced this one. One member may know of that successor
+     * while another does not. If the second member stored this run, the successor would count as
+     * rolled back at its next start, and lose its vote.
      */
     private boolean mayHaveSuccessor() {
         return !isCheckComplete && check.hasPast() && otherRegisteredDirectory() != null;
@@ -369,7 +391,8 @@ public final class RollbackGuard implements RollbackWitnesses {
         replies.put(reply.member(), reply);
         runOrder = Math.max(runOrder, reply.witnessed().runOrder() + 1);
         updateStatus();
-        // One recorded loss also covers those that later replies reveal.
+        // The shards have already recorded a rollback, and their repair also covers the lost run
+        // that this reply reveals. Only the history must be saved again, to include that run.
         if (loss == Loss.RECORDED && !check.history().isConsistentWith(reply.witnessed())) {
             witness.save();
         }
@@ -525,7 +548,8 @@ public final class RollbackGuard implements RollbackWitnesses {
             currentAtSavedNanos = environment.nanos();
             history = history.withCurrentAt(advancedCurrentAt(history));
         } else if (verdict.state() == State.REFUSED) {
-            // A late reply can refuse a directory that has served.
+            // A late reply can lead to a refusal after the directory has served and saved a later
+            // time. Restore the earlier time, or the next start would miss the purge.
             history = history.withCurrentAt(check.history().currentAtMillis());
         }
         if (loss == Loss.RECORDED) {
@@ -541,9 +565,10 @@ public final class RollbackGuard implements RollbackWitnesses {
     }
 
     /**
-     * A new directory succeeds every registration and run that it hears of, whatever the clocks
-     * say. That includes its runs which ended before they heard of them, because the {@link
-     * ReturnCheck} of a later start would otherwise take the predecessor for a successor.
+     * Returns the highest order among the registration and the runs of earlier directories that
+     * this new directory has heard of. All its own runs are raised to that order, whatever the
+     * clocks say, including runs that ended before it heard of those directories. Otherwise the
+     * {@link ReturnCheck} of a later start would take the predecessor for a successor.
      */
     private long predecessorOrder() {
         Registration other = otherRegisteredDirectory();
@@ -566,8 +591,9 @@ public final class RollbackGuard implements RollbackWitnesses {
     }
 
     /**
-     * A directory that may yet be refused keeps its own watermark. If the other members are then
-     * rolled back too, it must not confront them with purges that have been undone.
+     * Returns the purge history to save. Until the directory has passed the check, it keeps its own
+     * watermark instead of the one that members report. An operator may roll back the other members
+     * too, which undoes their purges, and the reported watermark would then get them refused.
      */
     private PurgeHistory purgeHistory() {
         PurgeHistory atStart = check.history().purges();

@@ -11,8 +11,8 @@ import coterie.replication.shard.StateStore;
  * @param store persists the history
  * @param directoryId the directory's id, as the cluster metadata registers it
  * @param isReadmitted whether an operator lets the directory displace a younger one
- * @param acceptedCopyId the {@link RunHistory#copyId} of a copy that an operator lets serve even if
- *     it is outdated, or 0
+ * @param acceptedCopyId the {@link RunHistory#copyId} of a directory that an operator lets serve
+ *     even if it was rolled back past a purge, or 0
  * @param guessedPurgeMillis the {@link PurgeWatermark} that a release before 0.9.0 may only have
  *     assumed, or 0
  */
@@ -31,7 +31,11 @@ public record RollbackInputs(
         return history.fileIdentity() != 0 && history.fileIdentity() != fileIdentity;
     }
 
-    /** An acceptance also holds if the node stopped before it could become current. */
+    /**
+     * Whether an operator lets this directory serve although it may be rolled back past a purge. An
+     * acceptance that an earlier start has saved still counts, because the node may have stopped
+     * before the directory became current.
+     */
     boolean isAccepted() {
         PurgeHistory.Acceptance earlier = history.purges().acceptance();
         return history.copyId() > 0

@@ -20,9 +20,9 @@ public interface RollbackPort {
     @Nullable Registration registeredDirectory();
 
     /**
-     * A copy of the directory would have every tombstone that concerns it, except those of the last
-     * so many milliseconds. Hints and records that await a handover get no tombstones. Empty if
-     * that is unknown.
+     * How far back this node may hold values whose tombstones it lacks, in milliseconds, or empty
+     * if that is unknown. Hints and records that await a handover receive no tombstones, so the
+     * directory counts as current only up to that long ago.
      */
     OptionalLong lagMillis();
 

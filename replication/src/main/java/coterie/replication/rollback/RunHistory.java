@@ -34,7 +34,10 @@ public record RunHistory(
         long currentAtMillis,
         PurgeHistory purges) {
 
-    /** Older runs are no longer checked. */
+    /**
+     * How many of its own runs a directory remembers. A member's record of an older run is no
+     * longer checked against the directory.
+     */
     static final int MAX_LOCAL_RUNS = 64;
 
     /** The latest run, and the previous run, whose messages may arrive late. */
@@ -49,7 +52,10 @@ public record RunHistory(
 
     private static final int FORMAT = 2;
 
-    /** Matches no real directory, because real identities are odd. */
+    /**
+     * The file identity of a history that is marked as a copy. It matches no real directory,
+     * because real identities are odd.
+     */
     private static final long COPIED_IDENTITY = -2;
 
     public RunHistory {
@@ -69,7 +75,7 @@ public record RunHistory(
                 updated, peerRuns, newMinOrder, fileIdentity, currentAtMillis, purges);
     }
 
-    /** Returns a copy in which no local run is ordered before this. */
+    /** Returns a copy in which no local run is ordered before {@code order}. */
     RunHistory withLocalRunsFrom(long order) {
         return new RunHistory(
                 localRuns.stream()
@@ -91,7 +97,10 @@ public record RunHistory(
                 localRuns, updated, minCheckedOrder, fileIdentity, currentAtMillis, purges);
     }
 
-    /** A known run keeps its index, so that a late message does not make it the latest. */
+    /**
+     * Appends the run, or merges it into its existing entry. A known run keeps its index, so that a
+     * late message does not make it the latest.
+     */
     private static List<ProcessRun> addOrMerge(List<ProcessRun> runs, ProcessRun run, int maxRuns) {
         List<ProcessRun> updated = new ArrayList<>(runs);
         for (int i = 0; i < updated.size(); i++) {
@@ -146,8 +155,9 @@ public record RunHistory(
     }
 
     /**
-     * Tells this copy of the directory from later ones. It changes as soon as the directory serves,
-     * so that an acceptance which stays in the settings covers no other copy.
+     * The id by which an operator accepts a directory that was rolled back past a purge. It changes
+     * as soon as the directory serves, so an acceptance that is left in the settings does not cover
+     * a rollback to a later copy.
      */
     public long copyId() {
         return currentAtMillis;

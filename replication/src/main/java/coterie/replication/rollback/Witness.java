@@ -106,7 +106,10 @@ final class Witness {
                                 : previous.runOrder() > latest.runOrder() ? previous : latest);
     }
 
-    /** A higher watermark is saved at once, but with the positions if purges follow each other. */
+    /**
+     * Merges a purge report, and saves the watermark if it has risen. If a save is already
+     * scheduled, the watermark waits for it, so that a series of purges does not cause a save each.
+     */
     void onPurgeReport(PurgeReport report) {
         if (watermark.merge(report)) {
             hasUnsavedWatermark = true;

@@ -222,7 +222,8 @@ public final class BackgroundBudget {
     /** The size limit of a page of records for a new or empty replica. */
     public long maxTransferPageBytes(boolean isDistant) {
         long affordable = (long) bytesPerSecond / TRANSFER_PAGES_PER_SECOND;
-        // Small pages would keep a slow link below a fixed rate, and a distant one below any rate.
+        // A busy shard uses small pages, with two exceptions. With a fixed rate, they would keep a
+        // slow link below that rate, and to another region they would limit any rate.
         return isShardBusy && !hasFixedRate && !isDistant
                 ? Math.min(affordable, BUSY_TRANSFER_PAGE_BYTES)
                 : affordable;

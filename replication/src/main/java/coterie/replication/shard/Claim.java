@@ -4,8 +4,9 @@ import coterie.ring.Replicas;
 import java.util.List;
 
 /**
- * What a replica may say of a key that it does not find. {@link Evidence} is the only rule for
- * that, and {@code docs/internals/repair.md} explains it.
+ * How far a reader can trust a replica that does not find a key: the key may be absent, or the
+ * replica may have lost it. {@link Evidence} is the only rule that decides this, and
+ * {@code docs/internals/repair.md} explains it.
  */
 public enum Claim {
     /** The replica has all that it ever stored. */
@@ -64,7 +65,9 @@ public enum Claim {
          */
         public boolean countsForStrictRead() {
             for (int i = 0; i < uncompared.size(); i++) {
-                // A former replica has no position, and may have had any write.
+                // An uncompared peer may hold a write that this replica has lost. That matters if
+                // the peer is a primary, or if this R should overlap a write with a larger N that
+                // includes the peer. A former replica has no position, and may have had any write.
                 int position = uncompared.get(i);
                 if (position < Math.max(n, r + i + 1) || position == Replicas.MAX_COUNT) {
                     return false;

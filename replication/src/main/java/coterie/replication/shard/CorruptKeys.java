@@ -12,7 +12,7 @@ import java.util.function.BiConsumer;
  */
 public final class CorruptKeys {
 
-    /** Further keys are left to the next pass of the scrub. */
+    /** The limit on remembered keys. The scrub's next pass finds any others again. */
     public static final int CAPACITY = 1_024;
 
     static final long RETRY_NANOS = 1_000_000_000L;

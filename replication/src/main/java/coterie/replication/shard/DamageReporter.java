@@ -22,14 +22,12 @@ import org.jspecify.annotations.Nullable;
  * what is lost. Only one report is in flight at a time.
  */
 final class DamageReporter {
-    /** What the storage writes when it finds damage. */
+    /** The markers that the storage writes when it finds that a partition has lost records. */
     static final Set<LossMarker> MARKERS = EnumSet.of(LOCAL_COPIES, SINGLE_COPIES, UNKNOWN_COPIES);
 
     private static final long TIMEOUT_NANOS = 3_000_000_000L;
 
-    /**
-     * @param markers those that the log's entry replaces
-     */
+    /** @param markers the local markers to clear once the metadata log has recorded the command */
     record Report(Command command, List<PendingRepair> markers) {}
 
     private record Committed(Report report, Epoch epoch) {}
@@ -60,7 +58,8 @@ final class DamageReporter {
 
     /** Takes the next step, if there is one. A failed report is repeated by a later call. */
     void advance() {
-        // The markers must stay until this shard's metadata says the same.
+        // Clear the markers only once this shard's own metadata includes the committed report.
+        // Otherwise neither would show the damage, and the replica would count as complete.
         if (committed != null && rings.epoch().compareTo(committed.epoch()) >= 0) {
             List<PendingRepair> markers = committed.report().markers();
             committed = null;
@@ -70,7 +69,8 @@ final class DamageReporter {
         if (isReporting || trust.isClean() || shard.engine().isStopped()) {
             return;
         }
-        // The damage of a directory that is about to be refused is not the member's.
+        // Wait for the rollback check. If it refuses this directory, the damage says nothing about
+        // the member's real directory, and must not be recorded for it.
         Report report = node.isRollbackCheckDone() ? nextReport() : null;
         if (report != null) {
             isReporting = true;

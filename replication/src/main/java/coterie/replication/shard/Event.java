@@ -138,10 +138,14 @@ public enum Event {
     REPLANNED,
     /** This node's data directory was rolled back: peers remember a later state of it. */
     DATA_DIRECTORY_ROLLED_BACK("folder-rolled-back"),
-    /** An operator let this node serve from a copy that can bring deleted keys back. */
+    /**
+     * An operator let this node serve from a directory that was rolled back past a purge, and so
+     * can bring deleted keys back.
+     */
     OLD_COPY_ACCEPTED,
     /**
-     * This node serves from a copy that predates purges of which an older release kept no proof.
+     * This node serves from a rolled-back directory that may bring deleted keys back: an older
+     * release kept no record of whether it has purged tombstones since.
      */
     OLD_COPY_UNCHECKED,
     /** The replicas of a strong key were asked to vote. */

@@ -9,6 +9,9 @@ public interface EventListener {
 
     void recordEvent(Event event);
 
-    /** Receives the result for a read as it was sent, but not those of its trials. */
+    /**
+     * Receives the result of a read check, for the R that the client used. The check's trials with
+     * other values of R are not reported here.
+     */
     default void recordReadCheck(GetRequest read, Freshness freshness) {}
 }

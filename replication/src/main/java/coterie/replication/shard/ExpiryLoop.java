@@ -24,7 +24,7 @@ public final class ExpiryLoop {
     static final int PAGE_ROWS = 128;
     private static final long INTERVAL_NANOS = 1_000_000_000L;
 
-    /** Local pages share their commits, and so their syncs. */
+    /** Several pages of ordinary keys are freed at once, so that they share commits and syncs. */
     private static final int LOCAL_PAGES_IN_FLIGHT = 8;
 
     /** The budget cost of a row, apart from its write. */

@@ -84,7 +84,10 @@ public final class MarkedLosses {
                 .orElse(0);
     }
 
-    /** Damage to an only copy is a loss, whatever the other members report. */
+    /**
+     * The largest N whose keys the marker shows to be lost, or 0. If this node is the only replica
+     * of damaged records, they are lost whatever the other members report.
+     */
     private int lostN(PendingRepair row) {
         return switch (LossMarker.of(row)) {
             case LOCAL_COPIES ->
@@ -104,8 +107,9 @@ public final class MarkedLosses {
     }
 
     /**
-     * A loss from before version 0.7 counts for every N. After a drop it stays so, because a newer
-     * marker would cover the dropped bucket again.
+     * Whether the marker dates from before version 0.7, and the N of its loss has yet to be
+     * determined. Until then it counts for every N. Once a bucket has been dropped and so excluded
+     * from the loss, the marker stays as it is, because a newer one would cover that bucket again.
      */
     private boolean isSizeUnknown(PendingRepair row) {
         return LossMarker.of(row) == ALL_COPIES
@@ -117,11 +121,15 @@ public final class MarkedLosses {
         return table.rowsOf(partition).filter(row -> LossMarker.of(row) == EXCLUDED_BUCKET);
     }
 
-    /** A bucket does not become lost because its n is lowered. */
+    /**
+     * Excludes a bucket from a recorded loss when its n is lowered to the lost N or below. Its keys
+     * had more replicas when the loss occurred, so they must not begin to read as lost.
+     */
     void onMetadataChanged(ClusterMetadata before) {
         for (PartitionId partition : lostPartitions()) {
             int n = lostN(partition);
-            // The loss may yet grow, or be of keys that chose their own N in any bucket.
+            // Exclude nothing if the partition is still damaged, because the loss may yet grow, or
+            // if no bucket had so low an n: the lost keys then chose their own N, in any bucket.
             if (isDamaged(partition) || before.replicaCounts().first() > n) {
                 continue;
             }
@@ -138,7 +146,10 @@ public final class MarkedLosses {
         }
     }
 
-    /** Applies the ring to a marker. */
+    /**
+     * Clears or converts a marker according to the current ring, which the storage did not know
+     * when it wrote the marker.
+     */
     void review(PendingRepair marker) {
         PartitionId partition = marker.partition();
         LossMarker kind = LossMarker.of(marker);
@@ -152,12 +163,17 @@ public final class MarkedLosses {
         } else if (kind == UNKNOWN_COPIES) {
             table.apply(new MarkPending(SINGLE_COPIES.in(partition)), () -> table.clear(marker));
         } else if (isSizeUnknown(marker)) {
-            // The metadata log finds its size, when all the replicas have reported their damage.
+            // Report the partition as damaged. The metadata log determines the lost N once all the
+            // replicas have reported their damage.
             table.apply(new MarkPending(LOCAL_COPIES.in(partition)), () -> setLowestSize(marker));
         }
     }
 
-    /** Some N was lost, even if a replaced disk now looks whole. */
+    /**
+     * Replaces a marker of unknown size with one for the lowest N above 1 that is in use. The old
+     * marker proves a loss, which must stay recorded even if a replica's disk has since been
+     * replaced, and reports no damage.
+     */
     private void setLowestSize(PendingRepair marker) {
         int lowestN = rings.metadata().replicaCounts().tailSet(2).first();
         table.apply(

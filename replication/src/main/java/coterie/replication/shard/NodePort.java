@@ -47,7 +47,9 @@ public interface NodePort {
     boolean isRollbackCheckConfirmed();
 
     /**
-     * False while the member may yet reveal that the data directory is outdated, and once one has.
+     * Whether this node may send requests and replies to the member. It may not while the member
+     * could still reveal that the data directory was rolled back past a purge, or after any member
+     * has revealed that, because the node could spread deleted values.
      */
     boolean mayShareRecordsWith(NodeId member);
 
@@ -59,11 +61,14 @@ public interface NodePort {
 
     /**
      * The members that record this node's storage position for rollback detection, or null if its
-     * data directory is never restored from a backup.
+     * data directory is never rolled back.
      */
     @Nullable RollbackWitnesses rollbackWitnesses();
 
-    /** The latest purge time, which all members share, at which the wall clock showed this. */
+    /**
+     * The latest purge time, which all members share, at which the wall clock showed the given
+     * time.
+     */
     long toPurgeTime(long wallMillis);
 
     /** Notes the purge of a tombstone that some replica stored at this purge time. */

@@ -33,7 +33,11 @@ final class OperationTimers {
         this.environment = environment;
     }
 
-    /** Tasks with the same time run in the order of these calls. Add the earliest first. */
+    /**
+     * Schedules a task. Tasks with the same due time run in the order of these calls. Callers
+     * should add the earliest task first, because adding an earlier one resets the event loop's
+     * timer.
+     */
     Environment.Timer schedule(long delayNanos, Runnable task) {
         Entry added = new Entry(environment.nanos() + delayNanos, task);
         if (first == null || added.dueNanos - first.dueNanos < 0) {

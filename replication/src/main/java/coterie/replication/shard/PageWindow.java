@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PageWindow {
 
-    /** Within a region, more pages would only make clients wait for the CPU. */
+    /**
+     * The pages in flight in a cluster of one region. Its round trips are short, so more pages
+     * would only make clients wait for the CPU.
+     */
     static final int PAGES_IN_ONE_REGION = 2;
 
     static final int PAGES_WITH_REGIONS = 16;

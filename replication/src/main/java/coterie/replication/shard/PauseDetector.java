@@ -7,7 +7,9 @@ package coterie.replication.shard;
  */
 public final class PauseDetector {
 
-    /** Tells an idle shard from a paused one. */
+    /**
+     * The interval of a timer that also runs on an idle shard, so that only a pause leaves a gap.
+     */
     static final long TICK_NANOS = 500_000_000L;
 
     /** A longer gap between ticks is a pause. The clients leave a silent node after a second. */

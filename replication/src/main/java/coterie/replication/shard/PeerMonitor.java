@@ -32,7 +32,9 @@ public final class PeerMonitor {
     public static final long UNRESPONSIVE_AFTER_NANOS = 500_000_000L;
 
     /**
-     * A reply is then assumed lost, because the transport would have closed a silent connection.
+     * After this time, a missing reply is assumed lost, and no longer makes its peer unresponsive.
+     * If the peer had really been silent for so long, the transport would have closed the
+     * connection.
      */
     static final long REPLY_LOST_AFTER_NANOS = 6_000_000_000L;
 
@@ -84,7 +86,9 @@ public final class PeerMonitor {
     public Availability availabilityOf(NodeId member) {
         PeerState state = stateOf(member);
         boolean isReachable = node.isReachable(member);
-        // Behind a closed port, this node's connections stay open, but no reply can arrive.
+        // If this node is cut off, for example because its own port is blocked, its outgoing
+        // connections may stay open although no reply can arrive. An unreachable member then counts
+        // as down.
         if (state.isDisconnected
                 || (!isReachable && node.routingHealthOf(node.self()) == Health.CUT_OFF)) {
             return Availability.DOWN;
@@ -99,7 +103,10 @@ public final class PeerMonitor {
         return health == Health.HEALTHY ? Availability.AVAILABLE : Availability.DEGRADED;
     }
 
-    /** A full disk is certain to reject everything but deletes. */
+    /**
+     * The member's availability for this write. A member with a full disk counts as down unless the
+     * write only removes data, because it is certain to reject everything else.
+     */
     public Availability availabilityFor(KeyWrite write, NodeId member) {
         return node.routingHealthOf(member) == Health.DISK_FULL && write.needsSpace()
                 ? Availability.DOWN
@@ -215,7 +222,10 @@ public final class PeerMonitor {
         writeLatency.record(nanos);
     }
 
-    /** The replies that one stall has delayed count once, or they would inflate the estimate. */
+    /**
+     * Adds a reply's latency to the peer's estimate. One stall of the peer delays all requests in
+     * flight, so only the first late reply counts. The others would inflate the estimate.
+     */
     void recordReadLatency(NodeId peer, long sentNanos, long now) {
         PeerState state = stateOf(peer);
         if (state.stallEndNanos == null || sentNanos - state.stallEndNanos >= 0) {

@@ -7,14 +7,20 @@ import java.util.Deque;
 
 /**
  * Sends a shard's requests and replies. After a start it holds back those for a member that has yet
- * to say whether the data directory is outdated, which usually takes one round trip.
+ * to say whether the data directory was rolled back past a purge, which usually takes one round
+ * trip.
  */
 final class Quarantine {
 
-    /** Beyond this the oldest is dropped, so that a frozen member cannot crowd out the others. */
+    /**
+     * The limit on held messages. Beyond it the oldest is dropped, so that a frozen member cannot
+     * crowd out the others.
+     */
     static final int MAX_HELD_MESSAGES = 1_024;
 
-    /** Nobody waits for an older message. */
+    /**
+     * A message is dropped after being held for this long, because nobody waits for it any more.
+     */
     static final long MAX_HOLD_NANOS = 5_000_000_000L;
 
     private record Held(NodeId to, Message message, long sinceNanos) {}
@@ -54,7 +60,10 @@ final class Quarantine {
         }
     }
 
-    /** Its requests have failed, so they must not arrive over the next connection. */
+    /**
+     * Drops the messages that are held for the peer. The disconnection fails the pending requests
+     * to it, so they must not be sent over the next connection and take effect after all.
+     */
     void onDisconnected(NodeId peer) {
         held.removeIf(entry -> entry.to.equals(peer));
     }

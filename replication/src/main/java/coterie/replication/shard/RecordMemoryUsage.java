@@ -50,8 +50,9 @@ public final class RecordMemoryUsage {
     }
 
     /**
-     * What a read of the key probably needs, or 0. A read reserves it first. Many reads of one
-     * large record would otherwise occupy the shard for seconds with copies that it has to drop.
+     * The size of the key's record if it was large at a recent read, or 0. A read reserves this
+     * before it starts. Otherwise many reads of one large record would keep the shard busy for
+     * seconds, fetching copies that it then has to drop for lack of memory.
      */
     public long expectedBytes(Key key) {
         return recentSizes.isEmpty() ? 0 : recentSizes.getOrDefault(key, 0L);

@@ -27,7 +27,10 @@ final class RepairTable {
 
     private final StorageEngine engine;
 
-    /** The storage drops a change that it cannot store, so {@link #retry} repeats these. */
+    /**
+     * The changes that are not durable yet. The storage drops a change that it cannot store, so
+     * {@link #retry} repeats these.
+     */
     private final Map<PendingRepairChange, Runnable> unsaved = new LinkedHashMap<>();
 
     RepairTable(StorageEngine engine) {
@@ -69,7 +72,10 @@ final class RepairTable {
                 .toList();
     }
 
-    /** Any commit will do, because the storage marks damage only while the shard is closed. */
+    /**
+     * Returns the change that clears a marker, whichever commit recorded it. It cannot erase newer
+     * damage, because the storage marks damage only while the shard is closed.
+     */
     static PendingRepairChange clearing(PendingRepair marker) {
         return new MarkRepaired(marker, Long.MAX_VALUE);
     }
@@ -80,7 +86,7 @@ final class RepairTable {
         }
     }
 
-    /** Makes one attempt. */
+    /** Submits the change once. If the storage drops it, {@code onDurable} never runs. */
     void apply(PendingRepairChange change, Runnable onDurable) {
         engine.updatePendingRepairs(change, onDurable);
     }

@@ -99,7 +99,10 @@ public final class ReplicaTrust {
                 mayBeRolledBack);
     }
 
-    /** An only replica has nothing to wait for. */
+    /**
+     * Returns the state of the partition's damage. A partition's only replica does not wait for its
+     * report to be committed, because no other replica could restore the records.
+     */
     private Damage damageOf(PartitionId partition) {
         if (hasUnreportedDamage(partition)
                 && !markedLosses.isOnlyReplica(partition, Replicas.MAX_COUNT)) {
@@ -109,8 +112,9 @@ public final class ReplicaTrust {
     }
 
     /**
-     * A replica that is itself being refilled cannot restore another, so it counts as damaged as
-     * soon as another is.
+     * Whether this shard has damage to report for the partition. A replica that is still being
+     * refilled also reports itself as damaged as soon as another replica is. It cannot restore that
+     * replica's records, and the metadata log would otherwise take it for an intact copy.
      */
     boolean hasUnreportedDamage(PartitionId partition) {
         return table.has(LOCAL_COPIES.in(partition))
@@ -121,8 +125,9 @@ public final class ReplicaTrust {
     }
 
     /**
-     * False while the replica knows of damage or a loss that the metadata log lacks. A peer would
-     * take its gaps for absent keys.
+     * Whether peers may compare the partition with this replica. They may not while it knows of
+     * damage or a loss that the metadata log lacks, because they would take its gaps for absent
+     * keys.
      */
     public boolean mayBeCompared(PartitionId partition) {
         return isClean() || !(hasUnreportedDamage(partition) || markedLosses.lostN(partition) > 0);
@@ -184,7 +189,10 @@ public final class ReplicaTrust {
         return table.has(new PendingRepair(partition, peer, POSSIBLE_DATA_LOSS));
     }
 
-    /** Includes former replicas, until comparisons with their successors are recorded. */
+    /**
+     * The peers with which the partition must be compared before it is verified. They include
+     * former replicas, until the comparisons with their successors are recorded.
+     */
     public Set<NodeId> uncomparedPeers(PartitionId partition) {
         Set<NodeId> peers = new TreeSet<>();
         if (engine.mayHaveLostData() || toReschedule.contains(partition)) {
@@ -222,7 +230,8 @@ public final class ReplicaTrust {
     }
 
     /**
-     * Returns false if the same is still being recorded, in a commit that covers this write too.
+     * Records that the peer has missed a write of the key, and needs repair. Returns false if that
+     * repair is already being recorded, in a commit that covers this write too.
      */
     public boolean onWriteMissed(NodeId peer, Key key) {
         return table.save(
@@ -239,7 +248,10 @@ public final class ReplicaTrust {
         return usedFallbacks.remove(member);
     }
 
-    /** Makes one attempt, because the caller keeps the hint until it succeeds. */
+    /**
+     * Records that the peer needs repair, before its hint is dropped. A failed commit is not
+     * retried here, because the caller keeps the hint until {@code onDurable} runs.
+     */
     public void beforeDroppingHint(NodeId peer, Key key, Runnable onDurable) {
         table.apply(
                 new MarkPending(new PendingRepair(rings.partitionOf(key), peer, MISSED_HINT)),
@@ -261,7 +273,9 @@ public final class ReplicaTrust {
     }
 
     /**
-     * A comparison before the report does not count, or a refilled replica would forget to report.
+     * Ends the pending comparison with the peer, unless the partition has unreported damage. A
+     * replica that is being refilled counts as damaged only while it has uncompared peers, so
+     * ending the comparison first could make it skip its report.
      */
     public void onCompared(PartitionId partition, NodeId peer, long commit) {
         if (mayBeCompared(partition)) {
@@ -277,13 +291,17 @@ public final class ReplicaTrust {
         table.apply(new MarkRepaired(KEYS.in(partition), commit), onDurable);
     }
 
-    /** The directory is older than peers remember it. Its records stay, but are unverified. */
+    /**
+     * Records that the data directory was rolled back. Its records stay, but are unverified until
+     * they have been compared with the other replicas.
+     */
     public void onRollbackDetected(Runnable onDurable) {
         table.save(new PendingRepairChange.RecordRollback(), onDurable);
     }
 
     /**
-     * Every comparison is repeated, because an uncompared peer may give its data to a compared one.
+     * Requires all comparisons again for each partition that has one pending. In a ring change, an
+     * uncompared peer may hand its records to a peer that was already compared.
      */
     public void onRingChanged() {
         usedFallbacks.removeIf(member -> !rings.topology().hasMember(member));
@@ -318,8 +336,9 @@ public final class ReplicaTrust {
     }
 
     /**
-     * Applies the ring to what the storage has recorded without knowing it. It is called
-     * periodically, because any of these commits may fail.
+     * Turns the losses that the storage has recorded into comparisons and markers for the current
+     * ring, which the storage does not know. It is called periodically, because any of these
+     * commits may fail.
      *
      * @param onComparisonsDue runs when an empty start, a rollback or damage has been recorded
      */
@@ -404,7 +423,10 @@ public final class ReplicaTrust {
                 partitions.stream().filter(losses().damagedOn(self)::contains).toList();
     }
 
-    /** Every replica knows of a loss, but only those that should have the records name it. */
+    /**
+     * Whether this node lists the partition as lost. All replicas learn of a loss from the
+     * metadata, but only those that should hold the lost records list it.
+     */
     private boolean namesLoss(PartitionId partition) {
         int n = losses().lostN(partition);
         return markedLosses.lostN(partition) > 0

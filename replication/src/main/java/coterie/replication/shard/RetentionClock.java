@@ -17,7 +17,10 @@ public final class RetentionClock {
     /** How long receipts and transaction records are kept, so that a retry finds them. */
     public static final long RETENTION_MILLIS = 10 * 60_000L;
 
-    /** A reading also stands for the higher ones that follow it within this time. */
+    /**
+     * Readings are stored at most this often, unless the wall clock goes back. A stored reading is
+     * a lower bound for the ones that are skipped after it.
+     */
     static final long RESOLUTION_NANOS = 1_000_000_000L;
 
     private static final long RETENTION_NANOS = RETENTION_MILLIS * 1_000_000;
@@ -57,7 +60,8 @@ public final class RetentionClock {
     public boolean hasRetentionPassed(long timestampMillis) {
         return wallMillis() - timestampMillis >= RETENTION_MILLIS
                 && timestampMillis < readings.getFirst().millis
-                // The readings of an earlier process are unknown.
+                // An earlier process may have taken the timestamp just before this one started, and
+                // its readings are unknown, so this process must have run for the whole time.
                 && nanos.getAsLong() - startNanos >= RETENTION_NANOS;
     }
 }

@@ -111,7 +111,8 @@ public final class ShardContext {
     /** How long a tombstone of the key must stay for its bucket's feed, or 0 without a feed. */
     public long feedRetentionMillis(Key key) {
         long millis = rings.bucketProperties(key.bucket()).changesMillis();
-        // Tombstones age by the wall clock, but cursors by cluster time.
+        // Tombstones age by the wall clock, but feed cursors by cluster time. If the wall clock has
+        // jumped ahead, keep tombstones that much longer, or a valid cursor could miss a delete.
         return millis == 0
                 ? 0
                 : millis
@@ -120,8 +121,8 @@ public final class ShardContext {
     }
 
     /**
-     * For results that are being collected, which must not keep their own reads from getting
-     * memory.
+     * The quota for results that are still being collected. It is separate from the quota for
+     * records, so that a growing result cannot keep its own reads from getting memory.
      */
     public Quota responseMemory() {
         return node.memory().responses();

@@ -83,20 +83,22 @@ final class StoragePositionReporter {
     }
 
     /**
-     * A node that restarts in an isolated region can ask only that region. A witness without a
-     * working disk forgets at its own restart.
+     * Whether the member is in this region and has a working disk. A node that restarts in an
+     * isolated region can ask only the members there, and a witness without a working disk loses
+     * the position when it restarts itself.
      */
     private boolean isPreferredWitness(NodeId member) {
         return !placement.isInOtherRegion(member) && !node.routingHealthOf(member).isDiskUnusable();
     }
 
-    /** Another member is informed if no preferred one is reachable. */
+    /** Reports to the first reachable preferred witness, or to another member if there is none. */
     private void reportToPreferredWitness() {
         if (dependencies.engine().lastCommitNumber() > lastReportedToPreferred) {
             RollbackWitnesses witnesses = node.rollbackWitnesses();
             List<NodeId> members = witnesses == null ? List.of() : witnesses.connectedWitnesses();
             NodeId fallback = null;
-            // Each node begins after itself, or the first member would get everybody's reports.
+            // Each node starts its search at the member after itself. Otherwise the first member
+            // would receive the reports of all nodes.
             int first = -Collections.binarySearch(members, node.self()) - 1;
             for (int i = 0; i < members.size(); i++) {
                 NodeId member = members.get(Math.floorMod(first + i, members.size()));

@@ -97,8 +97,9 @@ public final class CorruptRecords {
     }
 
     /**
-     * Whether recovery could add nothing to a record that was just read. Starts it if necessary. A
-     * lost key is as complete as it can be, so its next write counts at once.
+     * Returns whether a record that was just read counts as verified, and starts its recovery if
+     * necessary. A key that is confirmed lost counts, because no replica could add anything to it.
+     * Its next write therefore counts at once.
      */
     boolean checkRecord(Key key, RecordLookup lookup) {
         if (!lookup.needsRecovery()) {
@@ -119,7 +120,10 @@ public final class CorruptRecords {
         return lostKeys.isConfirmed(key);
     }
 
-    /** What other replicas should learn of a local record. */
+    /**
+     * Returns the local record in the form that is sent to other replicas. A corrupt record is sent
+     * as a {@code LOST} record, which any intact copy replaces in a merge.
+     */
     public ReplicatedRecord recordOf(Key key, RecordLookup lookup) {
         if (LostKeys.needsLostRecord(lookup)) {
             return LostKeys.lostRecord(shard, key);
@@ -138,12 +142,14 @@ public final class CorruptRecords {
     }
 
     /**
-     * Called at the end of a migration. An old release marked a partition only once all replicas
-     * had responded for its corrupt record. If one was down, nothing else would lead to that record
-     * before a new or damaged replica has overlooked it.
+     * Searches the partitions for the lost keys of an older release, at the end of a migration.
+     * That release marked a partition only once all replicas had responded about its corrupt
+     * record. If one was down, no marker leads to the record, and a new or damaged replica could be
+     * compared with this one and take the key for absent.
      */
     public void searchForOldLostKeys(List<PartitionId> partitions) {
-        // A new cluster migrates too, and its first comparisons must not be refused.
+        // Peers cannot compare a partition until it has been searched. A new cluster migrates too,
+        // but has no keys, so it skips the search and its first comparisons succeed.
         if (shard.engine().statistics().keys() > 0) {
             lostKeys.search(partitions);
         }
@@ -154,7 +160,10 @@ public final class CorruptRecords {
         return shard.trust().markedLosses().lostN(partition) > 0 || mayHideLostKeys(partition);
     }
 
-    /** The same for the new replicas of a raised n. */
+    /**
+     * Whether only this replica may know of a loss in the bucket, so that the new replicas of a
+     * raised n would report the lost keys as absent.
+     */
     public boolean hasUnsharedLoss(String bucket) {
         return shard.trust().markedLosses().affects(bucket) || lostKeys.mayNeedConversion();
     }

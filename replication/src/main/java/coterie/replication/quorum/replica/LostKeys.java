@@ -29,7 +29,10 @@ import java.util.stream.Collectors;
  * Siblings#LOST}, and a marker on its partition leads a scan to it after a restart.
  */
 final class LostKeys {
-    /** Further keys are found when these are resolved. Their reads fail all the same. */
+    /**
+     * The limit on the lost keys that are listed in memory. A scan finds the others once these are
+     * resolved. Reads of a lost key fail whether or not it is listed.
+     */
     static final int CAPACITY = 1_024;
 
     private static final int PAGE_RECORDS = 128;
@@ -63,7 +66,10 @@ final class LostKeys {
         return lookup.isLost() && !lookup.siblings().isLost();
     }
 
-    /** The key's own N is unknown, so the record goes where reads will look. */
+    /**
+     * Returns the {@code LOST} record for a key. Corruption has destroyed the key's own N too, so
+     * the record takes the bucket's n, and reaches the replicas that reads will ask.
+     */
     static ReplicatedRecord lostRecord(ShardContext shard, Key key) {
         return new ReplicatedRecord(
                 Siblings.LOST, shard.rings().bucketProperties(key.bucket()).n());
@@ -96,7 +102,10 @@ final class LostKeys {
         }
     }
 
-    /** A scan also finds records that only await recovery, so its keys are named apart. */
+    /**
+     * Publishes the names for other threads. A scan also finds records that recovery may yet
+     * restore, so keys are listed as unconfirmed until all replicas have been asked for them.
+     */
     private void publish() {
         List<Key> lost = keys.keySet().stream().filter(this::isConfirmed).toList();
         List<Key> unconfirmed = keys.keySet().stream().filter(key -> !isConfirmed(key)).toList();
@@ -146,7 +155,10 @@ final class LostKeys {
         scanNext();
     }
 
-    /** Notices the keys that were written since. It asks no peer about the others. */
+    /**
+     * Rereads the listed keys locally, and removes those that have been written since. Peers are
+     * not asked again about keys that are still lost.
+     */
     void review() {
         for (Key key : List.copyOf(keys.keySet())) {
             shard.engine()
@@ -156,8 +168,9 @@ final class LostKeys {
                                 if (!lookup.needsRecovery()) {
                                     remove(key);
                                 } else if (!lookup.isLost() && isConfirmed(key)) {
-                                    // No replica had more, so this must not wait for one that is
-                                    // down.
+                                    // The key was written after all replicas confirmed its loss.
+                                    // Mark it verified here, since a recovery would add nothing,
+                                    // and would wait for any replica that is down.
                                     shard.engine().update(key, VERIFY, _ -> {});
                                 } else if (!lookup.isLost()
                                         || lookup instanceof RecordLookup.Corrupt) {
@@ -170,7 +183,7 @@ final class LostKeys {
         scanNext();
     }
 
-    /** Makes the lost keys absent. */
+    /** Accepts the loss: overwrites each lost key with a tombstone, so that it reads as absent. */
     void accept() {
         toAccept.addAll(marked());
         scanNext();
@@ -192,7 +205,10 @@ final class LostKeys {
         }
     }
 
-    /** The old form has N = 1, so the trees rule it out for most partitions. */
+    /**
+     * Scans the partition only if its Merkle trees show that it may have records with N = 1. Older
+     * releases stored lost keys with that N, so most partitions need no scan.
+     */
     private void searchIfItHasSingleCopies(PartitionId partition) {
         shard.engine()
                 .provesMinReplicaCount(
@@ -259,7 +275,8 @@ final class LostKeys {
             Merge giveUp =
                     new Merge(new ReplicatedRecord(Siblings.GIVEN_UP, lost.replicaCount()), true);
             if (!accepts) {
-                // A replica that was refilled before the upgrade knows nothing of the key.
+                // A replica that was refilled before the upgrade knows nothing of the key. Record a
+                // missed write for each peer, so that repair sends it the LOST record.
                 shard.placement().readReplicas(partition).nodes(lost.replicaCount()).stream()
                         .filter(peer -> !peer.equals(shard.self()))
                         .forEach(peer -> shard.trust().onWriteMissed(peer, key));
@@ -294,7 +311,8 @@ final class LostKeys {
                 converted.add(partition);
                 unsearched.remove(partition);
             }
-            // A listed key whose record is corrupt again needs the marker too.
+            // The scan skips a listed key whose record has become corrupt again. The partition
+            // keeps its marker for that key too, or a restart would not find it.
             if (hasLostKeys || partitionsOfKeys().contains(partition)) {
                 scanNext();
             } else {

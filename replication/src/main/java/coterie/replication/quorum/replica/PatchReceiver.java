@@ -42,7 +42,10 @@ final class PatchReceiver {
 
     private static final long OVERHEAD_BYTES = 1 << 10;
 
-    /** Most of a request's time is left for sending the whole map. */
+    /**
+     * A patch waits for at most a quarter of its timeout before the whole map is requested, which
+     * leaves most of the time for sending that map.
+     */
     private static final int TIMEOUT_TO_WAIT_RATIO = 4;
 
     private static final Comparator<Delivery> CAUSAL_ORDER =
@@ -111,7 +114,8 @@ final class PatchReceiver {
             if (epoch.equals(shard.epoch())) {
                 shard.engine().update(key, merge, this);
             } else {
-                // This node may no longer be a replica. The sender's next request is checked again.
+                // The ring has changed, so this node may no longer be a replica. Reject the patch:
+                // the sender then sends the whole map, which is checked against the new ring.
                 listener.accept(new UpdateOutcome.Durable(Change.VersionMismatch.VERSION_MISMATCH));
             }
         }

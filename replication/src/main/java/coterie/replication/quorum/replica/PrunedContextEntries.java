@@ -16,7 +16,10 @@ public final class PrunedContextEntries {
 
     static final int MAX_KEYS = 1_024;
 
-    /** Above this, a key's earlier entries are forgotten, because each resend adds one. */
+    /**
+     * When a key has more entries than this, its earlier ones are dropped. Each resend of a write
+     * adds an entry, so they could otherwise grow without limit.
+     */
     static final int MAX_ENTRIES_PER_KEY = 256;
 
     private final Map<Key, CausalContext> entries =

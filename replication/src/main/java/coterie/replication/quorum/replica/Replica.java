@@ -109,7 +109,10 @@ public final class Replica {
                 : reply;
     }
 
-    /** A page of a damaged or lost range could omit keys silently. */
+    /**
+     * Rejects a range read if corruption may have destroyed keys of its partition, and returns
+     * whether it did. The page would otherwise omit those keys as if they had never existed.
+     */
     private boolean rejectIfLost(NodeId from, PeerRequest<?> request, Claim claim) {
         if (claim.mayBeLost()) {
             Reason reason = claim == Claim.LOST ? Reason.DATA_LOST : Reason.STORAGE_FAILED;
@@ -257,7 +260,10 @@ public final class Replica {
                         });
     }
 
-    /** A write may be the first to find that the local record is corrupt, or bring a lost one. */
+    /**
+     * Starts recovery if a write has left a record that needs it. The write may have been the first
+     * to find the local record corrupt, or may have brought a {@code LOST} record from a peer.
+     */
     public void onWritten(Key key, UpdateOutcome outcome) {
         if (outcome instanceof UpdateOutcome.Durable(Change.Store store)
                 && new RecordLookup.Found(store.record()).needsRecovery()) {
