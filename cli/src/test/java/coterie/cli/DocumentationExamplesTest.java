@@ -123,6 +123,11 @@ class DocumentationExamplesTest {
     }
 
     @Test
+    void weakQuorumExamplesRunAsDocumented() throws Exception {
+        runExamples("docs/weak-quorums.md");
+    }
+
+    @Test
     void changeOfNRunsAsDocumented() throws Exception {
         runExamples("operating", "## Changing n");
     }
