@@ -10,6 +10,10 @@
  * coterie.replication.quorum.ReadRepair} updates stale replicas, and {@link
  * coterie.replication.quorum.WriteDispatch} forwards a write to a replica of its key. The package
  * is independent of HTTP.
+ *
+ * <p>{@code WriteDispatch} tries a candidate again only if it was late. The bypass delay doubles
+ * each time, and beyond the fallback delay the write stays where it is, so that it completes even
+ * if all disks are slow.
  */
 @NullMarked
 package coterie.replication.quorum;

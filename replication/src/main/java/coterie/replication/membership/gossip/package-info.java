@@ -11,6 +11,12 @@
  * coterie.replication.membership.gossip.RumourQueue}. The package is a pure state machine behind
  * {@link coterie.replication.membership.gossip.GossipPort}, independent of shards, storage and
  * sockets. It never decides membership: "dead" only means that no node can reach the member.
+ *
+ * <p>A {@code Suspicion} lasts 3 + log10(members) intervals with two confirmations, and four times
+ * as long with none. It grows with the cluster, because a refutation takes longer to spread. With
+ * up to three members, the shorter time always applies. {@code Gossiper} reconciles its full state
+ * with a peer every 10 intervals. It pings a suspect or dead member back at once, so that the
+ * refutation need not wait for a probe.
  */
 @NullMarked
 package coterie.replication.membership.gossip;

@@ -4,6 +4,11 @@
  * <p>{@link coterie.replication.quorum.replica.Replica} serves other nodes. {@link
  * coterie.replication.quorum.replica.CorruptRecords} recovers corrupt records from the other
  * replicas. The package is independent of clients and of quorum counting.
+ *
+ * <p>{@code RecordRecovery} stores {@code Siblings.LOST} as soon as a record fails its checksum. In
+ * a merge, that record beats only a missing one, so a late copy or a new write replaces it. It is
+ * never purged, and accepting the loss overwrites it with a tombstone. {@code LostKeys} names up to
+ * 1,024 such keys at a time, once all replicas have responded.
  */
 @NullMarked
 package coterie.replication.quorum.replica;
