@@ -47,7 +47,7 @@ public final class RemovalGuard implements PeerListener {
         }
 
         /** The directory could bring deleted keys back. Its next start is checked again. */
-        void onOutdated();
+        void onMissedPurge();
 
         /** Whether an earlier process has called {@link #storeRemoval}. */
         boolean isRemovalStored();
@@ -158,10 +158,10 @@ public final class RemovalGuard implements PeerListener {
     private void onRefused(Refusal refusal) {
         switch (refusal) {
             case Refusal.Replaced _ -> stopAsReplaced();
-            case Refusal.Outdated outdated ->
-                    stopDirectory(outdatedReason(outdated), host::onOutdated);
+            case Refusal.MissedPurge missed ->
+                    stopDirectory(missedPurgeReason(missed), host::onMissedPurge);
             case Refusal.Unchecked unchecked ->
-                    stopDirectory(uncheckedReason(unchecked), host::onOutdated);
+                    stopDirectory(uncheckedReason(unchecked), host::onMissedPurge);
         }
     }
 
@@ -196,7 +196,7 @@ public final class RemovalGuard implements PeerListener {
                 + " To use this machine as another member, move the directory away, and join with a new id";
     }
 
-    private String outdatedReason(Refusal.Outdated outdated) {
+    private String missedPurgeReason(Refusal.MissedPurge missed) {
         PurgeWatermark clock = node.rollbackGuard().watermark();
         return ("this data directory is an old copy that could bring deleted keys back: it is from %s,"
                         + " and %s knows that tombstones from as late as %s have been purged. Keys"
@@ -206,10 +206,10 @@ public final class RemovalGuard implements PeerListener {
                         + " node on another, empty directory with --join, and recover such keys with"
                         + " 'coterie export-all --from-data'")
                 .formatted(
-                        Instant.ofEpochMilli(clock.toWallTime(outdated.currentAtMillis())),
-                        outdated.reporter(),
-                        Instant.ofEpochMilli(clock.toWallTime(outdated.watermarkMillis())),
-                        acceptanceFlags(outdated.copyId(), outdated.isReadmitted()));
+                        Instant.ofEpochMilli(clock.toWallTime(missed.currentAtMillis())),
+                        missed.reporter(),
+                        Instant.ofEpochMilli(clock.toWallTime(missed.watermarkMillis())),
+                        acceptanceFlags(missed.copyId(), missed.isReadmitted()));
     }
 
     private String uncheckedReason(Refusal.Unchecked unchecked) {

@@ -47,7 +47,7 @@ class RemovalGuardTest {
         }
 
         @Override
-        public void onOutdated() {}
+        public void onMissedPurge() {}
 
         @Override
         public boolean isRemovalStored() {

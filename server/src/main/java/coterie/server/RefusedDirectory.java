@@ -30,7 +30,7 @@ final class RefusedDirectory {
         return new byte[] {1};
     }
 
-    private static byte[] legacyOutdatedMarker() {
+    private static byte[] legacyRefusalMarker() {
         return new byte[] {2};
     }
 
@@ -53,7 +53,7 @@ final class RefusedDirectory {
     static void convertLegacyRefusal(NodeIdentity identity, LockedDirectory directory)
             throws StartException {
         if (!identity.id().equals(directory.node())
-                || !isMarked(directory, legacyOutdatedMarker())) {
+                || !isMarked(directory, legacyRefusalMarker())) {
             return;
         }
         RunHistory history = RunHistoryFile.read(directory.runHistoryFile());

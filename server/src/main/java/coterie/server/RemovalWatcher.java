@@ -112,7 +112,7 @@ final class RemovalWatcher implements PeerListener, RemovalGuard.Host {
     }
 
     @Override
-    public void onOutdated() {
+    public void onMissedPurge() {
         disconnect();
     }
 

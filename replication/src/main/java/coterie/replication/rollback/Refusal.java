@@ -17,7 +17,7 @@ public sealed interface Refusal {
      * @param isReadmitted whether the directory also needs an operator's consent to displace
      *     another directory
      */
-    record Outdated(
+    record MissedPurge(
             long copyId,
             long currentAtMillis,
             long watermarkMillis,

@@ -162,14 +162,14 @@ record ReturnCheck(
     }
 
     Verdict verdict(Collection<Reply> replies, Members members, Progress progress) {
-        boolean isFromThePast = isFromThePast(replies);
-        Refusal.Outdated purge = laterPurge(replies);
+        boolean mayBeRolledBack = mayBeRolledBack(replies);
+        Refusal.MissedPurge purge = laterPurge(replies);
         Refusal refusal = null;
         if (isReplaced(replies, members.otherDirectory)) {
             refusal = new Refusal.Replaced();
         } else if (isStillRefused() && isAlone(replies, progress)) {
             refusal = new Refusal.Unchecked(history.copyId(), isReadmitted);
-        } else if (isFromThePast && !isAccepted) {
+        } else if (mayBeRolledBack && !isAccepted) {
             refusal = purge;
         }
         if (refusal != null) {
@@ -191,11 +191,11 @@ record ReturnCheck(
         // One member may know of the rollback, and only another one of the purge. A copied
         // directory that has heard of a purge after it was last current therefore shares no records
         // until every possible witness has replied.
-        boolean mayBeOutdated =
-                !progress.hasServed && !isAccepted && (isFromThePast || purge != null);
+        boolean mayHaveMissedPurge =
+                !progress.hasServed && !isAccepted && (mayBeRolledBack || purge != null);
         boolean isQuarantined =
-                (mayBeOutdated && progress.elapsedNanos < TIMEOUT_NANOS)
-                        || (awaitsAll && (isStillRefused() || (mayBeOutdated && purge != null)));
+                (mayHaveMissedPurge && progress.elapsedNanos < TIMEOUT_NANOS)
+                        || (awaitsAll && (isStillRefused() || (mayHaveMissedPurge && purge != null)));
         State state;
         if (isRolledBack && !progress.isLossRecorded && !awaitsAll) {
             state = isQuarantined ? State.REPAIRING_IN_QUARANTINE : State.REPAIRING;
@@ -211,7 +211,7 @@ record ReturnCheck(
                 state,
                 null,
                 awaitsAll ? pending : List.of(),
-                isFromThePast ? risk(purge, replies) : Risk.NONE);
+                mayBeRolledBack ? risk(purge, replies) : Risk.NONE);
     }
 
     /** The runs in which members saw more progress than the directory has. */
@@ -233,18 +233,18 @@ record ReturnCheck(
                         && members.disconnected.containsAll(pending));
     }
 
-    private boolean isFromThePast(Collection<Reply> replies) {
+    private boolean mayBeRolledBack(Collection<Reply> replies) {
         return hasPast()
                 && (isReadmitted
                         || history.purges().wasRefused()
-                        || replies.stream().anyMatch(this::showsThePast));
+                        || replies.stream().anyMatch(this::showsRollback));
     }
 
     /**
      * Ignores the log position. A directory that lacks only the writes since its last checkpoint is
      * seconds old, so it cannot have missed a purged tombstone.
      */
-    private boolean showsThePast(Reply reply) {
+    private boolean showsRollback(Reply reply) {
         return !history.isConsistentWith(reply.witnessed.withPosition(0));
     }
 
@@ -253,13 +253,13 @@ record ReturnCheck(
      * member that has joined during this run also reports purges in which this run took part, so
      * its watermark counts only if its reply shows a rollback as well.
      */
-    private Refusal.@Nullable Outdated laterPurge(Collection<Reply> replies) {
+    private Refusal.@Nullable MissedPurge laterPurge(Collection<Reply> replies) {
         return replies.stream()
                 .filter(reply -> hasPast() && reply.watermarkMillis >= currentAtMillis)
-                .filter(reply -> !reply.isLate || showsThePast(reply))
+                .filter(reply -> !reply.isLate || showsRollback(reply))
                 .max(Comparator.comparingLong(Reply::watermarkMillis).thenComparing(Reply::member))
                 .map(reply ->
-                        new Refusal.Outdated(
+                        new Refusal.MissedPurge(
                                 history.copyId(),
                                 currentAtMillis,
                                 reply.watermarkMillis,
@@ -268,7 +268,7 @@ record ReturnCheck(
                 .orElse(null);
     }
 
-    private Risk risk(Refusal.@Nullable Outdated purge, Collection<Reply> replies) {
+    private Risk risk(Refusal.@Nullable MissedPurge purge, Collection<Reply> replies) {
         if (purge != null || (isAccepted && history.purges().wasRefused())) {
             return Risk.ACCEPTED;
         }
@@ -291,7 +291,7 @@ record ReturnCheck(
                 && !isReadmitted
                 && (history.beganBefore(other.sinceMillis())
                         || replies.stream()
-                                .filter(this::showsThePast)
+                                .filter(this::showsRollback)
                                 .map(Reply::witnessed)
                                 .anyMatch(run ->
                                         !run.belongsTo(other.current())

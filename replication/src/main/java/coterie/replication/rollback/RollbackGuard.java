@@ -601,7 +601,7 @@ public final class RollbackGuard implements RollbackWitnesses {
         return new PurgeHistory(
                 watermark.readClocks(),
                 isAdmitted ? watermark.millis() : atStart.watermarkMillis(),
-                verdict.refusal() instanceof Refusal.Outdated
+                verdict.refusal() instanceof Refusal.MissedPurge
                         || (atStart.wasRefused() && !isCurrent()),
                 acceptance);
     }

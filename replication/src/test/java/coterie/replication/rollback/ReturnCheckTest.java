@@ -60,7 +60,7 @@ class ReturnCheckTest {
     private static String describe(Verdict verdict) {
         return switch (verdict.refusal()) {
             case null -> verdict.state().name();
-            case Refusal.Outdated _ -> "outdated";
+            case Refusal.MissedPurge _ -> "outdated";
             case Refusal.Unchecked _ -> "unchecked";
             case Refusal.Replaced _ -> "replaced";
         };
@@ -265,7 +265,7 @@ class ReturnCheckTest {
                                         members(OTHERS, null),
                                         serving)
                                 .refusal())
-                .isEqualTo(new Refusal.Outdated(CURRENT_AT, CURRENT_AT, 1_500, N4, false));
+                .isEqualTo(new Refusal.MissedPurge(CURRENT_AT, CURRENT_AT, 1_500, N4, false));
     }
 
     @ParameterizedTest

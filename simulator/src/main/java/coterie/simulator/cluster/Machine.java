@@ -75,7 +75,7 @@ final class Machine {
     private boolean isReadmitted;
     private boolean isTakingOver;
     private boolean acceptsOldCopy;
-    private boolean isRefusedAsOutdated;
+    private boolean isRefusedForMissedPurge;
 
     /** As a real node does, it scrubs at each start after a salvage, until a pass has ended. */
     private boolean needsScrub;
@@ -113,7 +113,7 @@ final class Machine {
             cluster.scheduler().trace("start", id.value());
             cluster.hintChecker().checkStoredHints(this);
             stopping = false;
-            isRefusedAsOutdated = false;
+            isRefusedForMissedPurge = false;
             SimulatedProcess newProcess = new SimulatedProcess(cluster, this, random.split());
             process = newProcess;
             newProcess.start();
@@ -211,13 +211,13 @@ final class Machine {
         return acceptsOldCopy ? storedRunHistory().copyId() : 0;
     }
 
-    void onRefusedAsOutdated() {
-        isRefusedAsOutdated = true;
+    void onRefusedForMissedPurge() {
+        isRefusedForMissedPurge = true;
     }
 
     /** Whether its latest process was refused because it could bring deleted keys back. */
-    boolean isRefusedAsOutdated() {
-        return isRefusedAsOutdated;
+    boolean isRefusedForMissedPurge() {
+        return isRefusedForMissedPurge;
     }
 
     DirectoryId directoryId() {

@@ -104,7 +104,7 @@ final class SimulatedProcess {
                         machine.id(),
                         machine.removalDisk(),
                         removalStore,
-                        machine::onRefusedAsOutdated,
+                        machine::onRefusedForMissedPurge,
                         () -> runIfAlive(machine::retire));
         this.peerListener =
                 log == null

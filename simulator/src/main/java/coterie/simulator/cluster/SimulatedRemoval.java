@@ -11,7 +11,7 @@ final class SimulatedRemoval implements RemovalGuard.Host {
     private final NodeId self;
     private final StateDisk disk;
     private final StateStore store;
-    private final Runnable onOutdated;
+    private final Runnable onMissedPurge;
     private final Runnable retire;
     private boolean isServing = true;
 
@@ -20,13 +20,13 @@ final class SimulatedRemoval implements RemovalGuard.Host {
             NodeId self,
             StateDisk disk,
             StateStore store,
-            Runnable onOutdated,
+            Runnable onMissedPurge,
             Runnable retire) {
         this.scheduler = scheduler;
         this.self = self;
         this.disk = disk;
         this.store = store;
-        this.onOutdated = onOutdated;
+        this.onMissedPurge = onMissedPurge;
         this.retire = retire;
     }
 
@@ -47,8 +47,8 @@ final class SimulatedRemoval implements RemovalGuard.Host {
     }
 
     @Override
-    public void onOutdated() {
-        onOutdated.run();
+    public void onMissedPurge() {
+        onMissedPurge.run();
     }
 
     @Override

@@ -25,7 +25,7 @@ class CoverageTest {
      * ({@code ForwardedRequestsTest}), more members or a busy relay ({@code GossiperTest}), a late
      * message ({@code RepairTest}), expiring values ({@code ExpirySimulationTest}), dozens of
      * resends ({@code ResentWritesTest}), maps ({@code MapSimulationTest}), an outdated copy
-     * ({@code OutdatedDirectoryTest}), or an older release ({@code RollbackGuardTest}).
+     * ({@code MissedPurgeTest}), or an older release ({@code RollbackGuardTest}).
      */
     private static final Set<Event> COVERED_BY_OTHER_TESTS =
             EnumSet.of(

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A data directory from the past serves if it can, and otherwise spreads nothing and exits. */
+/** A rolled-back data directory serves if it can, and otherwise spreads nothing and exits. */
 class OldDirectoryTest extends OldDirectoryCluster {
 
     private Machine machine;

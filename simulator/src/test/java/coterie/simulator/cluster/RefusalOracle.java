@@ -101,7 +101,7 @@ final class RefusalOracle {
         long purgedNanos = cluster.purges().youngestPurgedNanos();
         cluster.violations()
                 .require(
-                        !machine.isRefusedAsOutdated()
+                        !machine.isRefusedForMissedPurge()
                                 || (purgedNanos >= 0
                                         && purgedNanos >= currentNanos - TOLERANCE_NANOS),
                         Rule.NO_FALSE_ACCUSATION,

@@ -143,8 +143,8 @@ class RollbackSimulationTest extends OldDirectoryCluster {
                             !machine.isRetired()
                                     && !machine.durableRecord(key).siblings().isAbsent());
         }
-        long refused = snapshots.keySet().stream().filter(Machine::isRefusedAsOutdated).count();
-        assertThat(cluster.machines()).allMatch(m -> m.isRefusedAsOutdated() || !m.isRetired());
+        long refused = snapshots.keySet().stream().filter(Machine::isRefusedForMissedPurge).count();
+        assertThat(cluster.machines()).allMatch(m -> m.isRefusedForMissedPurge() || !m.isRetired());
         refusals += refused > 0 ? 1 : 0;
         returnsAfterAPurge += hasPurged && refused < count ? 1 : 0;
     }

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Follows each input of the {@link ReturnCheck} from a tombstone, hint or ring to the verdict. */
-class OutdatedDirectoryTest {
+class MissedPurgeTest {
 
     private static final long YEAR_MILLIS = 365 * 86_400_000L;
     private static final Key KEY = Key.of("b", new byte[] {1});
@@ -292,7 +292,7 @@ class OutdatedDirectoryTest {
         DirectoryCopy older = cluster.copyDirectory("n1");
         work();
         assertThat(isRefused("n1", copyBeforeAPurge("n1"))).isTrue();
-        long copyId = ((Refusal.Outdated) refusals.getFirst()).copyId();
+        long copyId = ((Refusal.MissedPurge) refusals.getFirst()).copyId();
 
         cluster.acceptOldCopy("n1", copyId);
 
