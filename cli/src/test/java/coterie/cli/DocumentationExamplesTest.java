@@ -118,7 +118,7 @@ class DocumentationExamplesTest {
     }
 
     @Test
-    void partialResultExamplesRunAsDocumented() throws Exception {
+    void resendExamplesRunAsDocumented() throws Exception {
         runExamples("docs/resends.md");
     }
 

@@ -391,7 +391,7 @@ class ClientScenariosTest {
     }
 
     @Test
-    void everyExampleOfTheJavaGuideRunsAsJava17() throws Exception {
+    void everyExampleOfTheJavaGuideRuns() throws Exception {
         if (!variables.containsKey("SECURE")) {
             startSecureNode();
         }
@@ -415,7 +415,7 @@ class ClientScenariosTest {
         shell.assertSucceeds(
                 """
                 cp ca ca.pem
-                COTERIE_TOKEN=$TOKEN "$JAVA" -XX:TieredStopAtLevel=1 --source 17 -cp "$COTERIE_CLASSPATH" \\
+                COTERIE_TOKEN=$TOKEN "$JAVA" -XX:TieredStopAtLevel=1 -cp "$COTERIE_CLASSPATH" \\
                     Guide.java >guide.txt
                 """);
         assertThat(directory.resolve("guide.txt")).hasContent(code.get("text"));
@@ -454,7 +454,7 @@ class ClientScenariosTest {
         shell.assertSucceeds("tsc --target es2022 outcomes.ts");
 
         assertPrintsEachOutcome(
-                "\"$JAVA\" -XX:TieredStopAtLevel=1 --source 17 -cp \"$COTERIE_CLASSPATH\" Outcomes.java");
+                "\"$JAVA\" -XX:TieredStopAtLevel=1 -cp \"$COTERIE_CLASSPATH\" Outcomes.java");
         assertPrintsEachOutcome(PYTHONS.getFirst() + " outcomes.py");
         assertPrintsEachOutcome(NODE_RUNTIMES.getFirst() + " outcomes.js");
     }
