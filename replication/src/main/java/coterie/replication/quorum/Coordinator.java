@@ -121,34 +121,6 @@ public final class Coordinator {
         }
     }
 
-    /**
-     * The probability, in percent, of checking this read for staleness. A check assumes the
-     * bucket's n and w, so it skips reads with their own N and buckets whose settings are changing.
-     * It also skips session reads, which feeds use too, because they cannot choose a lower R.
-     */
-    private int checkPercent(GetRequest request, BucketProperties bucket) {
-        int percent = shard.settings().readCheckPercent();
-        return percent > 0
-                        && request.n() == null
-                        && !request.overlapsWrites()
-                        && request.kind() != Quorum.Kind.SESSION
-                        && !bucket.quorumChange().isInProgress()
-                ? readChecks.nextPercent(request.key().bucket(), percent)
-                : 0;
-    }
-
-    /**
-     * Whether fewer of the bucket's primaries may acknowledge the write than read checks assume.
-     */
-    private static boolean isWeakened(QuorumSpec write, BucketProperties bucket, int memberCount) {
-        Quorum own = write.resolve(memberCount);
-        int n = Math.min(bucket.n(), memberCount);
-        return own.required() - Math.max(0, own.n() - n) < bucket.w().cappedAt(n).resolve(n)
-                || (own.kind() != bucket.kind()
-                        && own.kind().usesLocalList()
-                        && bucket.kind() != Quorum.Kind.SLOPPY);
-    }
-
     private int listSize(Quorum.@Nullable Kind requested, BucketProperties bucket) {
         return shard.placement().listSize(requested == null ? bucket.kind() : requested);
     }

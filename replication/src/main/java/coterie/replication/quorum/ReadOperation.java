@@ -47,10 +47,10 @@ public final class ReadOperation extends Operation<ReadOutcome>
     private final Round round;
 
     /**
-     * The quorums that this read would expect if it were part of an export, which replaces nothing.
-     * If only other quorums are missing, the partial result still suffices for an export.
+     * The quorums with which this read overlaps every write that W primaries have stored. A read
+     * before a write expects more of them, so its result can be partial and still have these.
      */
-    private final List<ReplicaSet> exportSets;
+    private final List<ReplicaSet> overlapSets;
 
     /** The members that have missed a ring change, if the read's N reaches their records. */
     private final List<NodeId> membersBehind;

@@ -119,7 +119,7 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
             // Producing the upcoming reads may itself read this view, which must not start a nested
             // prefetch.
             upcoming = UpcomingReads.NONE;
-            new Rehearsal(from, cache).run(reads);
+            new BatchPrefetcher(from, cache).run(reads);
             upcoming = reads;
         }
         cache.load(from, address, bytes);
