@@ -24,14 +24,18 @@
         <module>ring</module>
         <module>consensus</module>
         <module>storage</module>
+        <module>cluster</module>
         <module>replication</module>
+        <module>features</module>
+        <module>node</module>
         <module>simulator</module>
-        <module>dynamodb</module>
-        <module>client</module>
+        <module>features/dynamodb</module>
+        <module>clients/java</module>
         <module>http-api</module>
         <module>server</module>
         <module>cli</module>
-        <module>junit</module>
+        <module>simulator/commands</module>
+        <module>clients/junit</module>
         <module>benchmarks</module>
         <module>packaging</module>
     </modules>
@@ -138,6 +142,17 @@
             </dependency>
             <dependency>
                 <groupId>io.coterie</groupId>
+                <artifactId>coterie-cluster</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-cluster</artifactId>
+                <version>${project.version}</version>
+                <type>test-jar</type>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
                 <artifactId>coterie-replication</artifactId>
                 <version>${project.version}</version>
             </dependency>
@@ -146,6 +161,33 @@
                 <artifactId>coterie-replication</artifactId>
                 <version>${project.version}</version>
                 <type>test-jar</type>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-features</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-features</artifactId>
+                <version>${project.version}</version>
+                <type>test-jar</type>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-node</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-node</artifactId>
+                <version>${project.version}</version>
+                <type>test-jar</type>
+            </dependency>
+            <dependency>
+                <groupId>io.coterie</groupId>
+                <artifactId>coterie-simulator-commands</artifactId>
+                <version>${project.version}</version>
             </dependency>
             <dependency>
                 <groupId>io.coterie</groupId>

@@ -10,7 +10,7 @@
     </parent>
     <artifactId>coterie-benchmarks</artifactId>
     <name>Coterie benchmarks</name>
-    <description>Micro-benchmarks, end-to-end load, long simulations; and the tests that see every module</description>
+    <description>Micro-benchmarks, end-to-end load, and the tests that see every module</description>
 
     <dependencyManagement>
         <dependencies>
@@ -58,7 +58,7 @@
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-replication</artifactId>
+            <artifactId>coterie-node</artifactId>
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -70,7 +70,7 @@
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-simulator</artifactId>
+            <artifactId>coterie-simulator-commands</artifactId>
         </dependency>
         <dependency>
             <groupId>info.picocli</groupId>
@@ -173,7 +173,7 @@
                                     <excludes>
                                         <exclude>**/module-info.class</exclude>
                                         <exclude>**/MANIFEST.MF</exclude>
-                                        <exclude>META-INF/LICENSE*</exclude>
+                                        <exclude>META-INF/*LICENSE*</exclude>
                                         <exclude>META-INF/NOTICE*</exclude>
                                         <exclude>META-INF/io.netty.versions.properties</exclude>
                                     </excludes>

@@ -196,6 +196,12 @@
                 </dependency>
                 <dependency>
                     <groupId>io.coterie</groupId>
+                    <artifactId>coterie-cluster</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.coterie</groupId>
                     <artifactId>coterie-replication</artifactId>
                     <type>test-jar</type>
                     <scope>test</scope>

@@ -15,7 +15,7 @@
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-replication</artifactId>
+            <artifactId>coterie-node</artifactId>
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -141,7 +141,13 @@
                 </dependency>
                 <dependency>
                     <groupId>io.coterie</groupId>
-                    <artifactId>coterie-replication</artifactId>
+                    <artifactId>coterie-cluster</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.coterie</groupId>
+                    <artifactId>coterie-node</artifactId>
                     <type>test-jar</type>
                     <scope>test</scope>
                 </dependency>

@@ -41,7 +41,7 @@
                 <include>benchmarks/*.md</include>
                 <include>packaging/kubernetes/*.yaml</include>
                 <include>packaging/monitoring/*</include>
-                <include>replication/WIRE-FORMAT.md</include>
+                <include>cluster/WIRE-FORMAT.md</include>
                 <include>simulator/src/test/resources/request-outcomes.txt</include>
                 <include>simulator/src/test/resources/transcripts/*.txt</include>
                 <include>simulator/src/test/resources/transcripts/paxos/**</include>

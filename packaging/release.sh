@@ -60,7 +60,7 @@ export_sources() {
 }
 
 build_java() {
-    mvn -B -Prelease -DskipTests -Dmaven.install.skip -pl packaging,junit -am deploy \
+    mvn -B -Prelease -DskipTests -Dmaven.install.skip -pl packaging,clients/junit -am deploy \
         "-Dproject.build.outputTimestamp=$SOURCE_DATE_EPOCH" "-DaltDeploymentRepository=release::file://$work/deployed"
     cp "packaging/target/$name.tar.gz" "packaging/target/coterie_${version}_all.deb" "$out"
     cp packaging/target/bom.json "$out/$name.cdx.json"

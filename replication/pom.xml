@@ -10,32 +10,12 @@
     </parent>
     <artifactId>coterie-replication</artifactId>
     <name>Coterie replication</name>
-    <description>Quorum requests, repair, strong keys, membership and the peer transport</description>
+    <description>The Dynamo core: quorums, hinted handoff, read repair, Merkle repair and purging</description>
 
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-consensus</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>io.coterie</groupId>
-            <artifactId>coterie-storage</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>io.coterie</groupId>
-            <artifactId>coterie-ring</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>com.github.ben-manes.caffeine</groupId>
-            <artifactId>caffeine</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>io.vertx</groupId>
-            <artifactId>vertx-core</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>org.slf4j</groupId>
-            <artifactId>slf4j-api</artifactId>
+            <artifactId>coterie-cluster</artifactId>
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -50,8 +30,9 @@
             <scope>test</scope>
         </dependency>
         <dependency>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-pkitesting</artifactId>
+            <groupId>io.coterie</groupId>
+            <artifactId>coterie-cluster</artifactId>
+            <type>test-jar</type>
             <scope>test</scope>
         </dependency>
     </dependencies>
@@ -72,180 +53,4 @@
             </plugin>
         </plugins>
     </build>
-
-    <profiles>
-        <profile>
-            <id>mutations</id>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.pitest</groupId>
-                        <artifactId>pitest-maven</artifactId>
-                        <executions>
-                            <execution>
-                                <id>rollback</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.rollback.*,*.ShardGroup</targetClasses>
-                                    <targetTests>*.rollback.*Test,*.*RollbackTest,*.RestoredDirectoryTest</targetTests>
-                                    <mutationThreshold>70</mutationThreshold>
-                                    <reportsDirectory>target/mutations/rollback</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>hints</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.repair.hint.*</targetClasses>
-                                    <targetTests>*.repair.hint.*Test</targetTests>
-                                    <mutationThreshold>82</mutationThreshold>
-                                    <reportsDirectory>target/mutations/hints</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>purge</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.TombstoneCollector,*.repair.*Purge*</targetClasses>
-                                    <targetTests>*.repair.Tombstone*Test,*.Purge*Test,*.OldestHintTest</targetTests>
-                                    <mutationThreshold>75</mutationThreshold>
-                                    <reportsDirectory>target/mutations/purge</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>strong-sweep</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.strong.Sweep,*.WaitingTombstones</targetClasses>
-                                    <!-- The tests of its comparisons are too slow to run for each mutant. -->
-                                    <excludedMethods>*compare*,*Compare*,*maintain*</excludedMethods>
-                                    <targetTests>*.SweepTest,*.StrongRepairTest,*.ReclaimRateTest</targetTests>
-                                    <mutationThreshold>56</mutationThreshold>
-                                    <reportsDirectory>target/mutations/strong-sweep</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>expiry</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.ExpiryLoop,*.RegisterExpiry</targetClasses>
-                                    <targetTests>*.ExpiryLoopTest,*.RegisterExpiryTest,*.ReclaimRateTest</targetTests>
-                                    <mutationThreshold>70</mutationThreshold>
-                                    <reportsDirectory>target/mutations/expiry</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>folding</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.CounterCompactor,*.CounterCompactor$*</targetClasses>
-                                    <targetTests>*.CounterCompactorTest</targetTests>
-                                    <mutationThreshold>82</mutationThreshold>
-                                    <reportsDirectory>target/mutations/folding</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>losses</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.Claim*,*.ReplicaTrust,*.DamageReporter,*.RangeLosses,*.LostRange,*.MarkedLosses,*.CorruptRecords,*.LostKeys*,*.RecordRecovery*</targetClasses>
-                                    <targetTests>*.quorum.replica.*Test,*.ClaimTest,*.ReplicaTrustTest,*.*Lost*Test,*.*LossesTest,*.AntiEntropyTest</targetTests>
-                                    <mutationThreshold>85</mutationThreshold>
-                                    <reportsDirectory>target/mutations/losses</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>quorum-changes</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.QuorumRules,*.ReadPolicy,*.api.QuorumChange,*.api.ExtraQuorum,*.api.PartialRead</targetClasses>
-                                    <targetTests>*.QuorumRulesTest,*.ReadPolicyTest,*.OtherQuorumsTest,*.PartialReadTest,*.BucketCommandsTest</targetTests>
-                                    <mutationThreshold>55</mutationThreshold>
-                                    <reportsDirectory>target/mutations/quorum-changes</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>acceptance</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.LossAcceptance,*.PeerShards,*.MemberDirectories</targetClasses>
-                                    <targetTests>*.LossAcceptanceTest,*.MemberDirectoriesTest</targetTests>
-                                    <mutationThreshold>85</mutationThreshold>
-                                    <reportsDirectory>target/mutations/acceptance</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>repair</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.AntiEntropy,*.RepairSession,*.KeyRepair</targetClasses>
-                                    <!-- Bulk copying, rehashing and progress reports verify nothing. -->
-                                    <excludedMethods>*rehash*,*Cop*,copy*,*Status*</excludedMethods>
-                                    <targetTests>*.AntiEntropyTest,*.Repair*Test,*.KeyRepairTest,*.EmptyStartTest</targetTests>
-                                    <mutationThreshold>67</mutationThreshold>
-                                    <reportsDirectory>target/mutations/repair</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>safe</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.safety.*Safety,*.OrdinaryLag</targetClasses>
-                                    <targetTests>*.safety.*Test,*.repair.*Lag*Test</targetTests>
-                                    <mutationThreshold>94</mutationThreshold>
-                                    <reportsDirectory>target/mutations/safe</reportsDirectory>
-                                </configuration>
-                            </execution>
-                            <execution>
-                                <id>dispatch</id>
-                                <phase>process-test-classes</phase>
-                                <goals>
-                                    <goal>mutationCoverage</goal>
-                                </goals>
-                                <configuration>
-                                    <targetClasses>*.WriteDispatch*</targetClasses>
-                                    <targetTests>*.quorum.*Dispatch*Test,*.quorum.Write*Test</targetTests>
-                                    <mutationThreshold>72</mutationThreshold>
-                                    <reportsDirectory>target/mutations/dispatch</reportsDirectory>
-                                </configuration>
-                            </execution>
-                        </executions>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-    </profiles>
 </project>

@@ -23,7 +23,7 @@
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-replication</artifactId>
+            <artifactId>coterie-node</artifactId>
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -67,7 +67,13 @@
                 </dependency>
                 <dependency>
                     <groupId>io.coterie</groupId>
-                    <artifactId>coterie-replication</artifactId>
+                    <artifactId>coterie-cluster</artifactId>
+                    <type>test-jar</type>
+                    <scope>test</scope>
+                </dependency>
+                <dependency>
+                    <groupId>io.coterie</groupId>
+                    <artifactId>coterie-node</artifactId>
                     <type>test-jar</type>
                     <scope>test</scope>
                 </dependency>

@@ -15,7 +15,7 @@
     <dependencies>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-replication</artifactId>
+            <artifactId>coterie-node</artifactId>
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
@@ -31,7 +31,13 @@
         </dependency>
         <dependency>
             <groupId>io.coterie</groupId>
-            <artifactId>coterie-replication</artifactId>
+            <artifactId>coterie-cluster</artifactId>
+            <type>test-jar</type>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.coterie</groupId>
+            <artifactId>coterie-node</artifactId>
             <type>test-jar</type>
             <scope>test</scope>
         </dependency>
@@ -51,6 +57,25 @@
 
     <build>
         <plugins>
+            <plugin>
+                <!-- The simulator is built from the same test kits as the tests of the modules below it. It compiles
+                     them itself, because their test jars would bring all those tests and JUnit along. -->
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-compiler-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <id>default-compile</id>
+                        <configuration>
+                            <compileSourceRoots>
+                                <root>${project.basedir}/src/main/java</root>
+                                <root>${project.basedir}/../storage/src/test/java/coterie/storage/testkit</root>
+                                <root>${project.basedir}/../cluster/src/test/java/coterie/cluster/testkit</root>
+                                <root>${project.basedir}/../node/src/test/java/coterie/node/testkit</root>
+                            </compileSourceRoots>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
             <plugin>
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>

@@ -70,4 +70,4 @@ jobs:
         if: failure()
         with:
           name: test reports ${{ matrix.arguments }} (attempt ${{ github.run_attempt }})
-          path: '*/target/surefire-reports'
+          path: '**/target/surefire-reports'

@@ -11,8 +11,9 @@ fail() { inform "$*" && exit 2; }
 is_outdated() {
     [ ! -f "$lib/$part/built" ] || [ -n "$(
         cd "$root"
-        find ring/src/main consensus/src/main storage/src/main replication/src/main client/src/main dynamodb/src/main \
-            http-api/src/main server/src/main cli/src/main $more_sources pom.xml ./*/pom.xml \
+        find ring/src/main consensus/src/main storage/src/main cluster/src/main replication/src/main features/src/main \
+            node/src/main features/dynamodb/src/main clients/java/src/main http-api/src/main server/src/main \
+            cli/src/main $more_sources pom.xml ./*/pom.xml features/*/pom.xml clients/*/pom.xml simulator/*/pom.xml \
             -newer "$lib/$part/built" 2>/dev/null | head -n 1
     )" ]
 }
@@ -80,8 +81,10 @@ build() {
 for part in $parts; do
     case $part in
         node) module=cli more_sources='' title='the server and the command line' ;;
-        tools) module=benchmarks more_sources='simulator/src/main benchmarks/src/main'
-            title='the benchmarks and the simulator' ;;
+        tools) module=benchmarks title='the benchmarks and the simulator'
+            more_sources='simulator/src/main simulator/commands/src/main benchmarks/src/main'
+            more_sources="$more_sources storage/src/test/java/coterie/storage/testkit"
+            more_sources="$more_sources cluster/src/test/java/coterie/cluster/testkit node/src/test/java/coterie/node/testkit" ;;
         *) continue ;; # built with "node"
     esac
     is_outdated || continue

@@ -14,15 +14,15 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
-import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.cluster.metadata.ClusterVersion;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks the allowed dependencies between modules and packages: they point towards the core, and
@@ -39,12 +39,18 @@ class ModulesTest {
     private static final DescribedPredicate<JavaClass> VERTX_INTERNALS =
             resideInAnyPackage("io.vertx..internal..", "io.vertx..impl..");
 
+    private static final DescribedPredicate<JavaClass> NODE_MODULES =
+            inModule("cluster")
+                    .or(inModule("replication"))
+                    .or(inModule("features"))
+                    .or(inModule("node"));
+
     private final JavaClasses allClasses = Repository.mainClasses();
 
     private final JavaClasses productionClasses =
             allClasses.that(
                     DescribedPredicate.not(
-                            inModule("simulator").or(resideInAPackage("..testkit"))));
+                            inModule("simulator").or(inModule("simulator/commands"))));
 
     @BeforeAll
     void requireClassesOfEveryModule() {
@@ -96,12 +102,12 @@ class ModulesTest {
     }
 
     @Test
-    void replicationDependsOnlyOnCoreModulesCaffeineVertxAndLogging() {
+    void nodeModulesDependOnlyOnCoreModulesCaffeineVertxAndLogging() {
         classes()
-                .that(inModule("replication"))
+                .that(NODE_MODULES)
                 .should()
                 .onlyDependOnClassesThat(
-                        inModule("replication")
+                        NODE_MODULES
                                 .or(inModule("consensus"))
                                 .or(inModule("storage"))
                                 .or(inModule("ring"))
@@ -115,11 +121,11 @@ class ModulesTest {
     @Test
     void dynamoDbApiDependsOnlyOnCoreModulesAndJackson() {
         classes()
-                .that(inModule("dynamodb"))
+                .that(inModule("features/dynamodb"))
                 .should()
                 .onlyDependOnClassesThat(
-                        inModule("dynamodb")
-                                .or(inModule("replication"))
+                        inModule("features/dynamodb")
+                                .or(NODE_MODULES)
                                 .or(inModule("storage"))
                                 .or(inModule("ring"))
                                 .or(JDK_AND_JSPECIFY)
@@ -130,10 +136,10 @@ class ModulesTest {
     @Test
     void clientDependsOnlyOnJackson() {
         classes()
-                .that(inModule("client"))
+                .that(inModule("clients/java"))
                 .should()
                 .onlyDependOnClassesThat(
-                        inModule("client")
+                        inModule("clients/java")
                                 .or(JDK_AND_JSPECIFY)
                                 .or(resideInAPackage("com.fasterxml.jackson..")))
                 .check(productionClasses);
@@ -146,7 +152,7 @@ class ModulesTest {
                 .should()
                 .onlyDependOnClassesThat(
                         inModule("simulator")
-                                .or(inModule("replication"))
+                                .or(NODE_MODULES)
                                 .or(inModule("consensus"))
                                 .or(inModule("storage"))
                                 .or(inModule("ring"))
@@ -179,21 +185,19 @@ class ModulesTest {
     }
 
     @Test
-    void dynamoCoreDoesNotDependOnTheFeaturesThatAreBuiltOnIt() {
-        noClasses()
-                .that()
-                .resideInAnyPackage(
-                        replicationPackages("quorum", "repair", "membership", "rollback"))
-                .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(replicationPackages("strong", "feed", "scan"))
-                .check(productionClasses);
-    }
-
-    private static String[] replicationPackages(String... names) {
-        return Stream.of(names)
-                .map(name -> "coterie.replication." + name + "..")
-                .toArray(String[]::new);
+    void everyModuleDependsOnlyOnModulesBelowIt() {
+        List<String> modules = Repository.MODULES;
+        for (int i = 1; i < modules.size(); i++) {
+            noClasses()
+                    .that(
+                            DescribedPredicate.or(
+                                    modules.subList(0, i).stream()
+                                            .map(Repository::inModule)
+                                            .toList()))
+                    .should()
+                    .dependOnClassesThat(inModule(modules.get(i)))
+                    .check(allClasses);
+        }
     }
 
     @Test
@@ -211,7 +215,7 @@ class ModulesTest {
     void onlyS3ClassesDependOnAwsSdk() {
         noClasses()
                 .that()
-                .haveNameNotMatching("coterie\\.cli\\.backup\\.S3.*")
+                .haveNameNotMatching("coterie\\.cli\\.backup\\.store\\.S3.*")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("software.amazon..")
@@ -219,9 +223,9 @@ class ModulesTest {
     }
 
     @Test
-    void replicationDoesNotDependOnStorageInternals() {
+    void nodeModulesDoNotDependOnStorageInternals() {
         noClasses()
-                .that(inModule("replication"))
+                .that(NODE_MODULES)
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
@@ -233,8 +237,7 @@ class ModulesTest {
     void onlyPaxosPackagesDependOnPaxosImplementation() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages(
-                        "coterie.consensus.paxos..", "coterie.replication.membership.paxos..")
+                .resideOutsideOfPackages("coterie.consensus.paxos..", "coterie.cluster.paxos..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("coterie.consensus.paxos..")
@@ -245,8 +248,7 @@ class ModulesTest {
     void onlyConsensusAndPaxosPackagesDependOnLogInternals() {
         noClasses()
                 .that()
-                .resideOutsideOfPackages(
-                        "coterie.consensus..", "coterie.replication.membership.paxos..")
+                .resideOutsideOfPackages("coterie.consensus..", "coterie.cluster.paxos..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("coterie.consensus.member..")
@@ -254,11 +256,11 @@ class ModulesTest {
     }
 
     @Test
-    void replicationUsesVertxAndLoggingOnlyInTransport() {
+    void nodeModulesUseVertxAndLoggingOnlyInTransport() {
         noClasses()
-                .that(inModule("replication"))
+                .that(NODE_MODULES)
                 .and()
-                .resideOutsideOfPackage("coterie.replication.transport")
+                .resideOutsideOfPackage("coterie.cluster.transport")
                 .should()
                 .dependOnClassesThat(VERTX.or(resideInAPackage("org.slf4j..")))
                 .check(productionClasses);
@@ -269,7 +271,7 @@ class ModulesTest {
         noClasses()
                 .that()
                 .haveNameNotMatching(
-                        "coterie\\.(vertx|replication\\.transport|server)\\.VertxInternals(\\$.*)?")
+                        "coterie\\.(vertx|cluster\\.transport|server)\\.VertxInternals(\\$.*)?")
                 .should()
                 .dependOnClassesThat(VERTX_INTERNALS)
                 .check(allClasses);
@@ -309,9 +311,17 @@ class ModulesTest {
                 .check(allClasses);
     }
 
-    @Test
-    void packagesHaveNoDependencyCycles() {
-        slices().matching("coterie.(**)").should().beFreeOfCycles().check(allClasses);
+    /** All but the first pattern count subpackages with their parent. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "coterie.(**)",
+                "coterie.(*)..",
+                "coterie.(*).(*)..",
+                "coterie.(*).(*).(*).."
+            })
+    void packagesHaveNoDependencyCycles(String pattern) {
+        slices().matching(pattern).should().beFreeOfCycles().check(allClasses);
     }
 
     @Test
@@ -326,7 +336,7 @@ class ModulesTest {
     void messagesAreSealedInterfacesOfRecords() {
         classes()
                 .that()
-                .resideInAPackage("coterie.replication.transport.message..")
+                .resideInAPackage("coterie.cluster.message..")
                 .should(beSealedOrARecordOfASealedInterface())
                 .check(productionClasses);
     }

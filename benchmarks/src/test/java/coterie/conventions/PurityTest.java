@@ -31,11 +31,11 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class PurityTest {
     private static final String[] IO_PACKAGES = {
-        "coterie.storage.lmdb..", "coterie.replication.transport"
+        "coterie.storage.lmdb..", "coterie.cluster.transport.."
     };
 
     private static final String[] SHARED_STATE_PACKAGES = {
-        "coterie.storage.core", "coterie.storage.memory"
+        "coterie.storage.core..", "coterie.storage.memory"
     };
 
     private static final String ALLOWED_CONCURRENCY_TYPES =
@@ -128,9 +128,14 @@ class PurityTest {
                         "coterie.simulator.consensus.raft",
                         "coterie.simulator.consensus.zab",
                         "coterie.simulator.cluster",
+                        "coterie.simulator.check",
+                        "coterie.simulator.run",
                         "coterie.simulator.commit",
                         "coterie.storage..",
-                        "coterie.replication..")
+                        "coterie.cluster..",
+                        "coterie.replication..",
+                        "coterie.features..",
+                        "coterie.node..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("java.net..", "java.nio.file..", "java.nio.channels..")

@@ -24,13 +24,17 @@ final class Repository {
                     "ring",
                     "consensus",
                     "storage",
+                    "cluster",
                     "replication",
+                    "features",
+                    "node",
                     "simulator",
-                    "dynamodb",
-                    "client",
+                    "features/dynamodb",
+                    "clients/java",
                     "http-api",
                     "server",
                     "cli",
+                    "simulator/commands",
                     "benchmarks");
 
     private Repository() {}
@@ -39,7 +43,7 @@ final class Repository {
     static List<Path> sources() {
         List<Path> sources = new ArrayList<>();
         for (String module :
-                Stream.concat(MODULES.stream(), Stream.of("junit", "packaging")).toList()) {
+                Stream.concat(MODULES.stream(), Stream.of("clients/junit", "packaging")).toList()) {
             try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
                 files.filter(file -> file.toString().endsWith(".java"))
                         .sorted()
@@ -68,7 +72,10 @@ final class Repository {
                         directory("ring", "test-classes").resolve("coterie/ring/property"),
                         directory("consensus", "classes"),
                         directory("storage", "classes"),
+                        directory("cluster", "classes"),
                         directory("replication", "classes"),
+                        directory("features", "classes"),
+                        directory("node", "classes"),
                         directory("simulator", "classes"),
                         directory("simulator", "test-classes"));
     }

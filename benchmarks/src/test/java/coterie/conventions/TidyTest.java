@@ -21,6 +21,7 @@ class TidyTest {
     private static final int MAX_METHOD_LINES = 70;
     private static final int MAX_FILE_LINES = 800;
     private static final int MAX_CYCLE_FILES = 15;
+    private static final int MAX_PACKAGE_FILES = 35;
 
     private static final List<Source> SOURCES = Source.parse(Repository.sources());
 
@@ -55,6 +56,21 @@ class TidyTest {
                                 .flatMap(source -> source.methods().stream())
                                 .filter(method -> method.lineCount() > MAX_METHOD_LINES))
                 .isEmpty();
+    }
+
+    /** The Java client is exempt, because applications import its classes by name. */
+    @Test
+    void packagesHaveAtMost35Files() {
+        Map<String, Integer> files = new HashMap<>();
+        for (Source source : SOURCES) {
+            if (source.path().contains("/src/main/") && !source.types().isEmpty()) {
+                files.merge(source.packageName(), 1, Integer::sum);
+            }
+        }
+        files.remove("coterie.client");
+        assertThat(files)
+                .allSatisfy((name, count) ->
+                        assertThat(count).as(name).isLessThanOrEqualTo(MAX_PACKAGE_FILES));
     }
 
     /** Sources are read instead of classes, because the compiler inlines constants. */
@@ -103,9 +119,8 @@ class TidyTest {
                                 .filter(source ->
                                         source.path()
                                                         .matches(
-                                                                "(ring|consensus|storage|replication|simulator)/src/.*")
-                                                && !source.path()
-                                                        .matches(".*/(lmdb|transport)/[^/]*"))
+                                                                "(ring|consensus|storage|cluster|replication|features|node|simulator)/src/.*")
+                                                && !source.path().matches(".*/(lmdb|transport)/.*"))
                                 .flatMap(source -> source.synchronizedBlocks().stream()))
                 .isEmpty();
     }

@@ -61,7 +61,7 @@ import coterie.cli.transfer.WrongInput;
 import coterie.config.FileProblem;
 import coterie.config.InvalidSettingException;
 import coterie.config.SettingSources;
-import coterie.server.StartException;
+import coterie.server.directory.StartException;
 import coterie.telemetry.Journal;
 import coterie.telemetry.Logging;
 import coterie.text.InvisibleCharacters;

@@ -12,7 +12,7 @@ import coterie.client.Request;
 import coterie.client.Response;
 import coterie.client.StrongBucket;
 import coterie.client.Versioned;
-import coterie.http.keys.MapDocument;
+import coterie.http.keys.body.MapDocument;
 import coterie.verify.VerificationResults.Guarantee;
 import java.io.OutputStream;
 import java.time.Duration;

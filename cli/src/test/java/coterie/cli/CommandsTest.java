@@ -11,7 +11,7 @@ import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.server.HostContext;
-import coterie.server.LocalCluster;
+import coterie.server.local.LocalCluster;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

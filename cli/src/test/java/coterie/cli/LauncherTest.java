@@ -11,7 +11,7 @@ import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.Settings;
 import coterie.ring.ports.TestPorts;
 import coterie.server.HostContext;
-import coterie.server.LocalCluster;
+import coterie.server.local.LocalCluster;
 import coterie.storage.memory.HeapCost;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -609,7 +609,7 @@ class LauncherTest {
         launchWithMaven(maven, "bench").assertSuccess();
         assertThat(builds).hasContent("cli\nbenchmarks\nbenchmarks");
 
-        touchSources("dynamodb/src/main");
+        touchSources("features/dynamodb/src/main");
         launchWithMaven(maven, "get b k").assertSuccess();
         assertThat(builds).hasContent("cli\nbenchmarks\nbenchmarks\ncli");
     }

@@ -6,6 +6,7 @@ import coterie.cli.testkit.SmallReserve;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
+import coterie.server.directory.StartException;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

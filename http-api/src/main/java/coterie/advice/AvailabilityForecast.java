@@ -1,10 +1,10 @@
 package coterie.advice;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.quorum.Outage;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.features.outage.Outage;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

@@ -1,8 +1,8 @@
 package coterie.advice;
 
 import coterie.advice.Advice.Setting;
-import coterie.replication.api.Quorum;
-import coterie.replication.quorum.SurvivedFailures;
+import coterie.cluster.bucket.Quorum;
+import coterie.features.outage.SurvivedFailures;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;

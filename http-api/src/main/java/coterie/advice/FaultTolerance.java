@@ -1,9 +1,9 @@
 package coterie.advice;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Quorum;
-import coterie.replication.quorum.Outage;
-import coterie.replication.quorum.SurvivedFailures;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.Quorum;
+import coterie.features.outage.Outage;
+import coterie.features.outage.SurvivedFailures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

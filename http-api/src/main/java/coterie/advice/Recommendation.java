@@ -1,10 +1,10 @@
 package coterie.advice;
 
 import coterie.advice.Advice.Setting;
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.quorum.Outage;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.features.outage.Outage;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;

@@ -1,11 +1,11 @@
 package coterie.advice;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Freshness;
-import coterie.replication.api.ReadCheckCount;
-import coterie.replication.api.ReadCheckReport;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.quorum.ReadCheckLog;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.status.Freshness;
+import coterie.cluster.status.ReadCheckCount;
+import coterie.cluster.status.ReadCheckReport;
+import coterie.features.staleness.ReadCheckLog;
 import coterie.ring.Ring;
 import java.math.BigDecimal;
 import java.math.MathContext;

@@ -1,13 +1,13 @@
 package coterie.console;
 
-import coterie.http.document.CorruptionDocument;
-import coterie.http.document.HintsDocument;
-import coterie.replication.api.Health;
-import coterie.replication.api.LagReport;
-import coterie.replication.api.StrongStatus;
-import coterie.replication.membership.ClockStatus;
+import coterie.cluster.membership.ClockStatus;
+import coterie.cluster.status.Health;
+import coterie.cluster.status.LagReport;
+import coterie.cluster.status.StrongStatus;
+import coterie.document.CorruptionDocument;
+import coterie.document.HintsDocument;
+import coterie.node.safety.MemberSafety;
 import coterie.replication.repair.AntiEntropyStatus;
-import coterie.replication.safety.MemberSafety;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

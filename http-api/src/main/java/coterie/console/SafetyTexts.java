@@ -1,12 +1,12 @@
 package coterie.console;
 
-import coterie.http.document.CorruptionDocument;
-import coterie.http.document.HintsDocument;
-import coterie.replication.api.Health;
-import coterie.replication.api.Lag;
-import coterie.replication.membership.ClockStatus;
-import coterie.replication.safety.Finding;
-import coterie.replication.safety.MemberFault;
+import coterie.cluster.membership.ClockStatus;
+import coterie.cluster.status.Health;
+import coterie.cluster.status.Lag;
+import coterie.document.CorruptionDocument;
+import coterie.document.HintsDocument;
+import coterie.node.safety.Finding;
+import coterie.node.safety.MemberFault;
 import coterie.ring.NodeId;
 import coterie.storage.map.IdSpace;
 import java.util.ArrayList;

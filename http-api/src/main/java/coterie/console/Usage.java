@@ -1,14 +1,14 @@
 package coterie.console;
 
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
 import coterie.console.UsageReport.Kind;
 import coterie.console.UsageReport.Label;
 import coterie.console.UsageReport.SampledKey;
 import coterie.console.UsageReport.Space;
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Quorum;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -2,10 +2,10 @@ package coterie.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.cluster.bucket.BucketProperties;
 import coterie.http.admin.BucketRoutes;
-import coterie.http.keys.ContextTokens;
-import coterie.http.keys.ObjectDocument;
-import coterie.replication.api.BucketProperties;
+import coterie.http.keys.body.ContextTokens;
+import coterie.http.keys.body.ObjectDocument;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import java.util.Map;

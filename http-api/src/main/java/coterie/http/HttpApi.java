@@ -1,6 +1,12 @@
 package coterie.http;
 
 import coterie.advice.WriteSample;
+import coterie.cluster.api.ChangeFeeds;
+import coterie.cluster.api.KeyValueStore;
+import coterie.cluster.api.ReportService;
+import coterie.cluster.api.StrongKeys;
+import coterie.cluster.membership.ClusterChanges;
+import coterie.cluster.membership.ClusterView;
 import coterie.http.admin.BackupRoutes;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.MemberAddresses;
@@ -14,12 +20,6 @@ import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.keys.RequestHeaders;
 import coterie.http.keys.StrongKeyHeaders;
-import coterie.replication.api.ChangeFeeds;
-import coterie.replication.api.KeyValueStore;
-import coterie.replication.api.ReportService;
-import coterie.replication.api.StrongKeys;
-import coterie.replication.membership.ClusterChanges;
-import coterie.replication.membership.ClusterView;
 import coterie.ring.ClusterId;
 import coterie.storage.memory.NodeMemory;
 import coterie.telemetry.Meters;

@@ -1,12 +1,12 @@
 package coterie.http;
 
+import coterie.cluster.membership.ClusterView;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Json;
-import coterie.http.edge.Problem;
-import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RouterBuilder;
-import coterie.replication.membership.ClusterView;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.ClusterId;
 import io.vertx.core.http.HttpHeaders;
 

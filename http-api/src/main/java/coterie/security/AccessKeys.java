@@ -2,7 +2,7 @@ package coterie.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import coterie.replication.membership.metadata.Credential;
+import coterie.cluster.metadata.Credential;
 import java.security.GeneralSecurityException;
 import java.util.Base64;
 import java.util.List;

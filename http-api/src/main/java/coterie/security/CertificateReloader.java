@@ -2,7 +2,7 @@ package coterie.security;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import coterie.replication.transport.PeerAuthenticator;
+import coterie.cluster.transport.PeerAuthenticator;
 import coterie.ring.NodeId;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package coterie.security;
 
-import coterie.replication.transport.PeerAuthenticator;
+import coterie.cluster.transport.PeerAuthenticator;
 import coterie.ring.NodeId;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.KeyCertOptions;

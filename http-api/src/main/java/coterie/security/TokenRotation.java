@@ -1,7 +1,7 @@
 package coterie.security;
 
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.Credential;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Credential;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;

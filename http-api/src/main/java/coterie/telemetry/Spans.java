@@ -1,6 +1,6 @@
 package coterie.telemetry;
 
-import coterie.replication.api.RequestTrace;
+import coterie.cluster.api.RequestTrace;
 import coterie.ring.NodeId;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanKind;

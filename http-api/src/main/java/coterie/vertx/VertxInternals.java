@@ -5,10 +5,12 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Handler;
+import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.internal.http.HttpServerRequestInternal;
 import io.vertx.core.net.impl.ConnectionBase;
@@ -33,6 +35,11 @@ public final class VertxInternals {
 
     public static EventLoop eventLoop(Context context) {
         return ((ContextInternal) context).nettyEventLoop();
+    }
+
+    /** Returns the next of Vert.x's event loops. */
+    public static EventLoop newEventLoop(Vertx vertx) {
+        return eventLoop(((VertxInternal) vertx).createEventLoopContext());
     }
 
     /** Sets a timer that fires on the given context, whichever thread calls this. */

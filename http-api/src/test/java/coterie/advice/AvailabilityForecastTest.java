@@ -2,14 +2,14 @@ package coterie.advice;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.CommandResult;
-import coterie.replication.quorum.Outage;
-import coterie.replication.testkit.TestMetadata;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.CommandResult;
+import coterie.cluster.testkit.TestMetadata;
+import coterie.features.outage.Outage;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;

@@ -2,14 +2,14 @@ package coterie.advice;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Node;
-import coterie.replication.ShardFixture;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.api.WriteOutcome;
-import coterie.replication.testkit.ScriptedCluster;
-import coterie.replication.transport.message.PeerRequest;
-import coterie.replication.transport.message.WriteRequest;
+import coterie.cluster.api.PutRequest;
+import coterie.cluster.api.WriteOutcome;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.message.WriteRequest;
+import coterie.node.Node;
+import coterie.node.ShardFixture;
+import coterie.node.testkit.ScriptedCluster;
 import coterie.storage.version.Content;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

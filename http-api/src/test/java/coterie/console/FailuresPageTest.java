@@ -2,9 +2,9 @@ package coterie.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.status.Health;
 import coterie.manual.ManualPage;
-import coterie.replication.api.Health;
-import coterie.replication.safety.Finding;
+import coterie.node.safety.Finding;
 import coterie.ring.NodeId;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

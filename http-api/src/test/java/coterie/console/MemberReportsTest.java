@@ -2,8 +2,8 @@ package coterie.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.metadata.Command;
 import coterie.http.ApiServer;
-import coterie.replication.membership.metadata.Command;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;
 import java.util.concurrent.CompletableFuture;

@@ -2,17 +2,17 @@ package coterie.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.membership.ClockStatus;
+import coterie.cluster.status.Health;
+import coterie.cluster.status.Lag;
+import coterie.cluster.status.LagReport;
+import coterie.cluster.status.StrongStatus;
 import coterie.console.MemberReports.MemberResponse;
-import coterie.http.document.CorruptionDocument;
-import coterie.http.document.HintsDocument;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Health;
-import coterie.replication.api.Lag;
-import coterie.replication.api.LagReport;
-import coterie.replication.api.StrongStatus;
-import coterie.replication.membership.ClockStatus;
+import coterie.document.CorruptionDocument;
+import coterie.document.HintsDocument;
+import coterie.node.safety.Verdict;
 import coterie.replication.repair.AntiEntropyStatus;
-import coterie.replication.safety.Verdict;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;

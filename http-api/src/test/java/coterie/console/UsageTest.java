@@ -2,19 +2,19 @@ package coterie.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
+import coterie.cluster.testkit.TestMetadata;
 import coterie.console.UsageReport.Kind;
 import coterie.console.UsageReport.Label;
 import coterie.console.UsageReport.SampledKey;
 import coterie.console.UsageReport.Space;
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
-import coterie.replication.testkit.ScriptedCluster;
-import coterie.replication.testkit.TestMetadata;
+import coterie.node.testkit.ScriptedCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -3,7 +3,7 @@ package coterie.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.edge.HttpEdge;
-import coterie.http.keys.ContextTokens;
+import coterie.http.keys.body.ContextTokens;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

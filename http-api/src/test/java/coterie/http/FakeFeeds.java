@@ -1,10 +1,10 @@
 package coterie.http;
 
-import coterie.replication.api.ChangeFeeds;
-import coterie.replication.api.FeedOutcome;
-import coterie.replication.api.FeedRequest;
+import coterie.cluster.api.ChangeFeeds;
+import coterie.cluster.api.FeedOutcome;
+import coterie.cluster.api.FeedRequest;
 import coterie.ring.Key;
-import coterie.storage.Stamp;
+import coterie.storage.row.Stamp;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;

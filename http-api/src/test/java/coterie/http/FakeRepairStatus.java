@@ -1,16 +1,16 @@
 package coterie.http;
 
+import coterie.cluster.status.LagReport;
+import coterie.cluster.status.Losses;
+import coterie.cluster.status.ReadCheckCount;
+import coterie.cluster.status.ReadCheckReport;
 import coterie.http.admin.RepairStatus;
-import coterie.replication.api.LagReport;
-import coterie.replication.api.Losses;
-import coterie.replication.api.ReadCheckCount;
-import coterie.replication.api.ReadCheckReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
-import coterie.storage.PendingRepair;
+import coterie.storage.row.PendingRepair;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

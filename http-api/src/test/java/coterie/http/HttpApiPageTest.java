@@ -2,16 +2,16 @@ package coterie.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.api.ListRequest;
+import coterie.cluster.metadata.ClusterMetadata;
 import coterie.http.admin.BucketRoutes;
 import coterie.http.admin.MemberRoutes;
 import coterie.http.edge.HttpEdge;
-import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RouterBuilder;
-import coterie.http.keys.ContextTokens;
+import coterie.http.keys.body.ContextTokens;
+import coterie.http.protocol.ProblemCode;
 import coterie.manual.ManualPage;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.ListRequest;
-import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.ring.Key;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.ext.web.Route;

@@ -4,10 +4,10 @@ import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import coterie.cluster.api.WriteOutcome;
+import coterie.cluster.transport.PeerSettings;
 import coterie.http.edge.RouterBuilder;
-import coterie.replication.api.WriteOutcome;
-import coterie.replication.transport.PeerSettings;
-import coterie.storage.Change;
+import coterie.storage.update.Change;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package coterie.http;
 
-import coterie.replication.api.ReadCheckCount;
+import coterie.cluster.status.ReadCheckCount;
 
 /** Builds the results of read checks. */
 public final class ReadCheckCounts {

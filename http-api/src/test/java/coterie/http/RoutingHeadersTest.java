@@ -2,7 +2,7 @@ package coterie.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.Health;
+import coterie.cluster.status.Health;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;

@@ -8,7 +8,7 @@ import coterie.client.Coterie;
 import coterie.client.Request;
 import coterie.config.Settings;
 import coterie.server.HostContext;
-import coterie.server.LocalCluster;
+import coterie.server.local.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -154,7 +154,7 @@ class PackagesTest {
 
     @Test
     void theClientHasAModuleNameAndASourcesJar() throws IOException {
-        Path prefix = Shell.ROOT.resolve("client/target/coterie-client-" + Shell.VERSION);
+        Path prefix = Shell.ROOT.resolve("clients/java/target/coterie-client-" + Shell.VERSION);
         try (JarFile classes = new JarFile(prefix + ".jar");
                 JarFile sources = new JarFile(prefix + "-sources.jar")) {
             assertThat(classes.getManifest().getMainAttributes().getValue("Automatic-Module-Name"))

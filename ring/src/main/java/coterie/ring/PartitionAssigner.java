@@ -26,8 +26,7 @@ import java.util.List;
  * <p>A change first meets the quotas with the fewest moves. It then fixes spacing violations
  * ("crowding") one partition at a time ({@link Respacing}). If avoidable violations remain, it
  * reassigns all partitions ({@link RoundRobinAssignment}), which guarantees the spacing, and
- * rotates the result to keep the most owners. {@code docs/decisions.md} has the reasons and
- * measurements.
+ * rotates the result to keep the most owners. {@code docs/decisions.md} has the reasons.
  */
 final class PartitionAssigner {
 

@@ -1,7 +1,7 @@
 package coterie.config;
 
-import coterie.replication.membership.metadata.HostPort;
-import coterie.replication.transport.PeerAuthenticator;
+import coterie.cluster.metadata.HostPort;
+import coterie.cluster.transport.PeerAuthenticator;
 import coterie.security.Certificates;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

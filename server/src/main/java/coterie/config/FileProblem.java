@@ -1,6 +1,6 @@
 package coterie.config;
 
-import coterie.storage.lmdb.ProcessUser;
+import coterie.storage.lmdb.file.ProcessUser;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;

@@ -1,6 +1,6 @@
 package coterie.config;
 
-import coterie.replication.membership.metadata.HostPort;
+import coterie.cluster.metadata.HostPort;
 import coterie.ring.NodeId;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,8 +1,8 @@
 package coterie.config;
 
+import coterie.cluster.transport.PeerAuthenticator;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.HostCheck;
-import coterie.replication.transport.PeerAuthenticator;
 import coterie.security.AccessKeys;
 import coterie.security.Certificates;
 import coterie.security.Pem;

@@ -1,6 +1,6 @@
 package coterie.config;
 
-import coterie.replication.api.ListRequest;
+import coterie.cluster.api.ListRequest;
 import coterie.ring.Member;
 import coterie.ring.Partitioner;
 import coterie.storage.ShardMap;

@@ -1,14 +1,14 @@
 package coterie.config;
 
+import coterie.cluster.settings.HintSettings;
+import coterie.cluster.settings.NodeSettings;
+import coterie.cluster.settings.RepairSettings;
+import coterie.cluster.settings.RingSettings;
 import coterie.http.edge.ClientLimits;
 import coterie.http.edge.TrustedProxies;
-import coterie.replication.shard.HintSettings;
-import coterie.replication.shard.NodeSettings;
-import coterie.replication.shard.RepairSettings;
-import coterie.replication.shard.RingSettings;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.SiblingLimits;
+import coterie.storage.update.SiblingLimits;
 import coterie.telemetry.TelemetrySettings;
 import java.net.URI;
 import java.net.URISyntaxException;

@@ -1,12 +1,14 @@
 package coterie.server;
 
+import coterie.cluster.membership.log.StoredLogSummary;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.HostPort;
+import coterie.cluster.metadata.MemberAddress;
 import coterie.config.NodeIdentity;
-import coterie.replication.membership.StoredLogSummary;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.HostPort;
-import coterie.replication.membership.metadata.MemberAddress;
 import coterie.ring.NodeId;
-import coterie.storage.lmdb.DurableFile;
+import coterie.server.directory.MetadataLogFile;
+import coterie.server.directory.StartException;
+import coterie.storage.lmdb.file.DurableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;

@@ -1,7 +1,8 @@
 package coterie.server;
 
+import coterie.cluster.metadata.HostPort;
 import coterie.config.NodeIdentity;
-import coterie.replication.membership.metadata.HostPort;
+import coterie.server.directory.StartException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -48,7 +48,7 @@ public record HostContext(
     }
 
     /** Returns one node's share of the cores and memory, when several nodes run in this process. */
-    HostContext perNodeShare(int nodeCount) {
+    public HostContext perNodeShare(int nodeCount) {
         int coresPerNode = Math.max(1, cores / nodeCount);
         return new HostContext(
                 coresPerNode,

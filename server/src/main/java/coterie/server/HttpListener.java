@@ -1,10 +1,10 @@
 package coterie.server;
 
+import coterie.cluster.metadata.HostPort;
+import coterie.cluster.transport.NameLookup;
+import coterie.cluster.transport.ShardLoop;
+import coterie.cluster.transport.Sockets;
 import coterie.http.edge.HttpEdge;
-import coterie.replication.membership.metadata.HostPort;
-import coterie.replication.transport.NameLookup;
-import coterie.replication.transport.ShardLoop;
-import coterie.replication.transport.Sockets;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;

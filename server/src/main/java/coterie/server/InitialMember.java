@@ -1,8 +1,9 @@
 package coterie.server;
 
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
-import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.server.directory.StartException;
 import coterie.storage.lmdb.LockedDirectory;
 import java.io.IOException;
 

@@ -1,12 +1,12 @@
 package coterie.server;
 
+import coterie.cluster.metadata.HostPort;
+import coterie.cluster.metadata.MemberAddress;
+import coterie.cluster.transport.PeerTransport;
+import coterie.cluster.transport.status.PeerStatus;
 import coterie.config.NodeIdentity;
 import coterie.http.admin.MemberAddresses;
-import coterie.replication.Node;
-import coterie.replication.membership.metadata.HostPort;
-import coterie.replication.membership.metadata.MemberAddress;
-import coterie.replication.transport.PeerStatus;
-import coterie.replication.transport.PeerTransport;
+import coterie.node.Node;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package coterie.server;
 
 import coterie.config.FileProblem;
-import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.file.DurableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;

@@ -1,5 +1,6 @@
 package coterie.server;
 
+import coterie.server.directory.StartException;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;

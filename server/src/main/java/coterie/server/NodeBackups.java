@@ -2,21 +2,22 @@ package coterie.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.cluster.metadata.ClusterMetadata;
 import coterie.consensus.Snapshot;
+import coterie.features.strong.replica.StrongPlacement;
 import coterie.http.admin.BackupRoutes;
 import coterie.http.admin.BackupSource;
 import coterie.http.admin.PreparedBackup;
 import coterie.http.admin.RepairStatus;
 import coterie.http.edge.ReadinessGate;
-import coterie.replication.Node;
-import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.node.Node;
 import coterie.replication.rollback.PurgeWatermark;
-import coterie.replication.strong.StrongPlacement;
 import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Membership;
 import coterie.ring.Ring;
 import coterie.ring.Target;
+import coterie.server.backup.BackupFile;
 import coterie.server.migration.LegacyPurgeTimes;
 import coterie.storage.lmdb.DirectorySnapshot;
 import java.io.IOException;

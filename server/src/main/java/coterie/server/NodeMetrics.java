@@ -1,13 +1,13 @@
 package coterie.server;
 
-import coterie.replication.Node;
-import coterie.replication.api.Freshness;
-import coterie.replication.api.GetRequest;
-import coterie.replication.api.Lag;
-import coterie.replication.api.ReclaimKind;
-import coterie.replication.shard.Event;
-import coterie.replication.shard.EventListener;
-import coterie.replication.transport.PeerTransport;
+import coterie.cluster.api.GetRequest;
+import coterie.cluster.environment.Event;
+import coterie.cluster.environment.EventListener;
+import coterie.cluster.status.Freshness;
+import coterie.cluster.status.Lag;
+import coterie.cluster.status.ReclaimKind;
+import coterie.cluster.transport.PeerTransport;
+import coterie.node.Node;
 import coterie.telemetry.Logging;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;

@@ -1,13 +1,14 @@
 package coterie.server;
 
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.transport.PeerAuthenticator;
 import coterie.config.Configuration;
 import coterie.config.FileProblem;
 import coterie.config.NodeIdentity;
 import coterie.config.SecuritySettings;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.transport.PeerAuthenticator;
 import coterie.security.CertificateReloader;
 import coterie.security.Certificates;
+import coterie.server.directory.StartException;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.vertx.core.Future;

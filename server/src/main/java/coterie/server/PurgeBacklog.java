@@ -1,7 +1,7 @@
 package coterie.server;
 
-import coterie.replication.Node;
-import coterie.replication.api.ReclaimKind;
+import coterie.cluster.status.ReclaimKind;
+import coterie.node.Node;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.storage.StorageEngine;

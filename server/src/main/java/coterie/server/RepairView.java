@@ -1,9 +1,9 @@
 package coterie.server;
 
+import coterie.cluster.status.LagReport;
+import coterie.cluster.status.ReadCheckReport;
 import coterie.http.admin.RepairStatus;
-import coterie.replication.Node;
-import coterie.replication.api.LagReport;
-import coterie.replication.api.ReadCheckReport;
+import coterie.node.Node;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
@@ -12,10 +12,10 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.HintBacklog;
 import coterie.storage.Mailbox;
-import coterie.storage.PendingRepair;
 import coterie.storage.ShardMap;
 import coterie.storage.StorageEngine;
 import coterie.storage.merkle.TreeQuery;
+import coterie.storage.row.PendingRepair;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,18 @@
 package coterie.server;
 
 import coterie.advice.WriteSampler;
+import coterie.cluster.api.KeyValueStore;
+import coterie.cluster.environment.ShardDependencies;
+import coterie.cluster.membership.DiskRegistry;
+import coterie.cluster.membership.JoinCodec;
+import coterie.cluster.membership.JoinHandler;
+import coterie.cluster.membership.JoinResponse;
+import coterie.cluster.metadata.HostPort;
+import coterie.cluster.metadata.MemberAddress;
+import coterie.cluster.transport.PeerSettings;
+import coterie.cluster.transport.PeerTransport;
+import coterie.cluster.transport.ShardLoop;
+import coterie.cluster.transport.SimulatedNetwork;
 import coterie.config.HostNames;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
@@ -9,22 +21,14 @@ import coterie.dynamodb.store.Offloading;
 import coterie.http.HttpApi;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
-import coterie.replication.Node;
-import coterie.replication.api.KeyValueStore;
-import coterie.replication.membership.DiskRegistry;
-import coterie.replication.membership.JoinCodec;
-import coterie.replication.membership.JoinHandler;
-import coterie.replication.membership.JoinResponse;
-import coterie.replication.membership.metadata.HostPort;
-import coterie.replication.membership.metadata.MemberAddress;
+import coterie.node.Node;
 import coterie.replication.rollback.ProcessRun;
-import coterie.replication.shard.ShardDependencies;
-import coterie.replication.transport.PeerSettings;
-import coterie.replication.transport.PeerTransport;
-import coterie.replication.transport.ShardLoop;
-import coterie.replication.transport.SimulatedNetwork;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
+import coterie.server.directory.MetadataLogFile;
+import coterie.server.directory.RefusedDirectory;
+import coterie.server.directory.RunHistoryFile;
+import coterie.server.directory.StartException;
 import coterie.server.dynamodb.DynamoEndpoint;
 import coterie.server.migration.LegacyPurgeTimes;
 import coterie.server.timeline.Timeline;
@@ -458,7 +462,7 @@ public final class Server {
         return shardWatcher;
     }
 
-    Node node() {
+    public Node node() {
         return node;
     }
 

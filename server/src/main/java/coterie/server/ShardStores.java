@@ -1,8 +1,9 @@
 package coterie.server;
 
+import coterie.cluster.transport.ShardLoop;
+import coterie.document.CorruptionDocument;
 import coterie.http.admin.NodeStatus;
-import coterie.http.document.CorruptionDocument;
-import coterie.replication.transport.ShardLoop;
+import coterie.server.directory.StartException;
 import coterie.storage.CompactionStatus;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;

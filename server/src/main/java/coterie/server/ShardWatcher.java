@@ -1,8 +1,8 @@
 package coterie.server;
 
+import coterie.features.strong.StrongShard;
 import coterie.http.edge.ReadinessGate;
-import coterie.replication.Node;
-import coterie.replication.strong.StrongShard;
+import coterie.node.Node;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.ShardRecovery;
 import java.io.IOException;

@@ -1,13 +1,14 @@
 package coterie.server;
 
-import coterie.replication.membership.metadata.DirectoryId;
+import coterie.cluster.metadata.DirectoryId;
+import coterie.server.directory.StartException;
 import coterie.server.migration.LegacyPurgeTimes;
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.lmdb.Compactor;
 import coterie.storage.lmdb.DirectorySnapshot;
-import coterie.storage.lmdb.DurableFile;
 import coterie.storage.lmdb.ShardRecovery;
+import coterie.storage.lmdb.file.DurableFile;
 import java.io.IOException;
 import java.util.SortedSet;
 

@@ -1,9 +1,10 @@
 package coterie.server;
 
+import coterie.cluster.transport.SimulatedNetwork;
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
-import coterie.replication.transport.SimulatedNetwork;
 import coterie.ring.NodeId;
+import coterie.server.directory.StartException;
 import coterie.telemetry.Logging;
 import java.time.Duration;
 import java.util.Set;
@@ -52,7 +53,7 @@ public final class Supervisor {
         return start(identity, settings, host, SimulatedNetwork.NONE);
     }
 
-    static Supervisor start(
+    public static Supervisor start(
             NodeIdentity identity, Settings settings, HostContext host, SimulatedNetwork network)
             throws StartException {
         Logging.setNodeOfThread(identity.id().value());
@@ -171,7 +172,7 @@ public final class Supervisor {
         return awaitAcrossRestarts(Server::awaitServing);
     }
 
-    boolean awaitReady(Set<NodeId> running) throws InterruptedException {
+    public boolean awaitReady(Set<NodeId> running) throws InterruptedException {
         return awaitAcrossRestarts(awaited -> awaited.awaitReady(running));
     }
 
@@ -194,7 +195,7 @@ public final class Supervisor {
     }
 
     /** Throws the reason if the node could not be restarted. */
-    synchronized void throwIfFailed() throws StartException {
+    public synchronized void throwIfFailed() throws StartException {
         if (failure != null) {
             throw failure;
         }
@@ -205,7 +206,7 @@ public final class Supervisor {
         return server;
     }
 
-    synchronized void simulate(SimulatedNetwork changed) {
+    public synchronized void simulate(SimulatedNetwork changed) {
         network = changed;
         if (isRunning) {
             server.simulate(changed);
@@ -221,7 +222,7 @@ public final class Supervisor {
         }
     }
 
-    synchronized void kill() {
+    public synchronized void kill() {
         endRestart();
         if (isRunning) {
             isRunning = false;

@@ -1,6 +1,6 @@
 package coterie.server;
 
-import coterie.replication.shard.Environment;
+import coterie.cluster.environment.Environment;
 import coterie.ring.NodeId;
 import coterie.storage.Mailbox;
 

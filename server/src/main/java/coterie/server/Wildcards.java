@@ -1,8 +1,8 @@
 package coterie.server;
 
+import coterie.cluster.metadata.HostPort;
+import coterie.cluster.metadata.MemberAddress;
 import coterie.config.NodeIdentity;
-import coterie.replication.membership.metadata.HostPort;
-import coterie.replication.membership.metadata.MemberAddress;
 import coterie.ring.NodeId;
 import java.io.IOException;
 import java.net.DatagramSocket;

@@ -3,9 +3,9 @@ package coterie.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.cluster.metadata.HostPort;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.HostCheck;
-import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.NodeId;
 import coterie.security.AccessKeys;
 import coterie.security.Secrets;

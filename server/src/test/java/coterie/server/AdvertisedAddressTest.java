@@ -2,18 +2,19 @@ package coterie.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.membership.BootstrapSnapshot;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.HostPort;
+import coterie.cluster.metadata.MemberAddress;
+import coterie.cluster.paxos.PaxosLog;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
-import coterie.replication.membership.BootstrapSnapshot;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.HostPort;
-import coterie.replication.membership.metadata.MemberAddress;
-import coterie.replication.membership.paxos.PaxosLog;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
-import coterie.storage.lmdb.DurableFile;
+import coterie.server.directory.MetadataLogFile;
+import coterie.storage.lmdb.file.DurableFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

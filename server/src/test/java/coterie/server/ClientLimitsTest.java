@@ -3,12 +3,12 @@ package coterie.server;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.PutRequest;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.api.PutRequest;
 import coterie.ring.Key;
 import coterie.ring.await.Await;
 import coterie.ring.ports.TestPorts;

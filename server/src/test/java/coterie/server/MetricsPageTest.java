@@ -3,9 +3,10 @@ package coterie.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.config.Settings;
-import coterie.http.edge.ApiOperation;
+import coterie.http.protocol.ApiOperation;
 import coterie.manual.ManualPage;
 import coterie.ring.ports.TestPorts;
+import coterie.server.local.LocalCluster;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -1,15 +1,15 @@
 package coterie.server;
 
-import static coterie.replication.testkit.ScriptedCluster.id;
+import static coterie.node.testkit.ScriptedCluster.id;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.KeyWrite;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.StrongRequest;
-import coterie.replication.api.WriteOptions;
-import coterie.replication.strong.register.Condition;
-import coterie.replication.testkit.ScriptedCluster;
+import coterie.cluster.api.KeyWrite;
+import coterie.cluster.api.PutRequest;
+import coterie.cluster.api.StrongRequest;
+import coterie.cluster.api.WriteOptions;
+import coterie.cluster.register.Condition;
+import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;

@@ -3,7 +3,7 @@ package coterie.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.admin.RepairStatus;
-import coterie.replication.testkit.ScriptedCluster;
+import coterie.node.testkit.ScriptedCluster;
 import coterie.storage.StorageEngine;
 import java.util.ArrayList;
 import java.util.List;

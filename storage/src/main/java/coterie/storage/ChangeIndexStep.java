@@ -1,5 +1,7 @@
 package coterie.storage;
 
+import coterie.storage.row.RegisterRow;
+import coterie.storage.row.Stamp;
 import java.util.function.Function;
 
 /**

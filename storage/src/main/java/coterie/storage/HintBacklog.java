@@ -7,7 +7,7 @@ import coterie.ring.NodeId;
  *
  * @param target the node
  * @param hints the number of hints, at least 1
- * @param bytes the sum of their {@link Hint#accountedBytes}
+ * @param bytes the sum of their {@code Hint.accountedBytes}
  * @param oldestCreatedAtMillis this node's wall clock when the oldest hint was first written
  */
 public record HintBacklog(NodeId target, long hints, long bytes, long oldestCreatedAtMillis) {}

@@ -1,5 +1,6 @@
 package coterie.storage;
 
+import coterie.storage.row.PendingRepair;
 import java.util.List;
 
 /** A change to a shard's pending repairs. */

@@ -1,6 +1,7 @@
 package coterie.storage;
 
 import coterie.ring.Key;
+import coterie.storage.row.RegisterRows;
 import java.util.List;
 import java.util.function.Function;
 

@@ -1,5 +1,6 @@
 package coterie.storage;
 
+import coterie.storage.update.UpdateOutcome;
 import java.util.function.Consumer;
 
 /**
@@ -11,8 +12,8 @@ import java.util.function.Consumer;
 public interface RegisterUpdateListener<A> {
 
     /**
-     * Whether the caller is still waiting for the result; see {@link
-     * UpdateListener#isCallerWaiting}.
+     * Whether the caller is still waiting for the result; see {@code
+     * UpdateListener.isCallerWaiting}.
      */
     default boolean isCallerWaiting() {
         return true;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     indicates corruption that must be investigated
  * @param queuedUpdates updates currently queued for the writer
  * @param hints hints stored for other nodes
- * @param hintBytes the sum of their {@link Hint#accountedBytes}
+ * @param hintBytes the sum of their {@code Hint.accountedBytes}
  * @param full whether writes are rejected because the disk is full
  * @param stopped whether the shard has stopped serving because its disk failed
  * @param corruption see {@link StorageEngine#corruption}

@@ -9,6 +9,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.storage.EngineHarness.Bounds;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.scan.TombstoneScan;
+import coterie.storage.update.Change;
+import coterie.storage.update.ExpectedVersion;
+import coterie.storage.update.Merge;
+import coterie.storage.update.Purge;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;

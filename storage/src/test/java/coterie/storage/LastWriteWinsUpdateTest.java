@@ -2,6 +2,12 @@ package coterie.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.update.Change;
+import coterie.storage.update.CoordinatedWrite;
+import coterie.storage.update.HybridClock;
+import coterie.storage.update.SiblingLimits;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;

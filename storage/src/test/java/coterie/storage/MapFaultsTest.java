@@ -12,6 +12,8 @@ import coterie.storage.map.CounterSubtotalVersion;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.merkle.VersionDigest;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.update.FoldCounters;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.DivergedException;

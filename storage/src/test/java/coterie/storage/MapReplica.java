@@ -4,6 +4,18 @@ import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.update.Change;
+import coterie.storage.update.CoordinatedWrite;
+import coterie.storage.update.DotSource;
+import coterie.storage.update.FoldCounters;
+import coterie.storage.update.MapWrite;
+import coterie.storage.update.Merge;
+import coterie.storage.update.RemovalPolicy;
+import coterie.storage.update.SiblingLimits;
+import coterie.storage.update.Update;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
@@ -13,22 +25,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** An in-memory replica of one map, which applies real updates without a storage engine. */
-final class MapReplica implements DotSource {
+public final class MapReplica implements DotSource {
 
     static final long NOW_MILLIS = 1_800_000_000_000L;
 
     RecordLookup current = RecordLookup.Missing.MISSING;
-    long wallMillis = NOW_MILLIS;
+    public long wallMillis = NOW_MILLIS;
     long clusterMillis = NOW_MILLIS;
     int maxSingleIds = 256;
-    boolean recordsShares = true;
+    public boolean recordsShares = true;
     private long incarnation;
     private long counter;
 
     /**
      * @param number determines how this replica's dots sort relative to those of other replicas
      */
-    MapReplica(int number) {
+    public MapReplica(int number) {
         incarnation = number * 1_000_000L;
     }
 
@@ -52,19 +64,19 @@ final class MapReplica implements DotSource {
         incarnation++;
     }
 
-    static MapUpdate adding(MapEntry... entries) {
+    public static MapUpdate adding(MapEntry... entries) {
         return new MapUpdate(List.of(entries), List.of(), List.of(), 1 << 20);
     }
 
-    static MapUpdate removing(MapEntry... entries) {
+    public static MapUpdate removing(MapEntry... entries) {
         return new MapUpdate(List.of(), List.of(entries), List.of(), 1 << 20);
     }
 
-    static MapUpdate clearing(String field) {
+    public static MapUpdate clearing(String field) {
         return new MapUpdate(List.of(), List.of(), List.of(field), 1 << 20);
     }
 
-    Change apply(Update update) {
+    public Change apply(Update update) {
         Change change = update.apply(current, this);
         if (change instanceof Change.Store store) {
             current = new RecordLookup.Found(store.record());
@@ -72,7 +84,7 @@ final class MapReplica implements DotSource {
         return change;
     }
 
-    Change update(MapUpdate update, Siblings readSiblings, @Nullable CausalContext context) {
+    public Change update(MapUpdate update, Siblings readSiblings, @Nullable CausalContext context) {
         return apply(
                 new MapWrite(
                         update,
@@ -89,15 +101,15 @@ final class MapReplica implements DotSource {
     }
 
     /** Applies an update whose removals are based on this replica's current state. */
-    Change update(MapUpdate update) {
+    public Change update(MapUpdate update) {
         return update(update, siblings(), null);
     }
 
-    void increment(String requestId, long amount) {
+    public void increment(String requestId, long amount) {
         update(adding(MapEntry.counter("n", requestId, amount)));
     }
 
-    Change write(Value value, @Nullable CausalContext context) {
+    public Change write(Value value, @Nullable CausalContext context) {
         return apply(
                 new CoordinatedWrite(
                         context,
@@ -126,11 +138,11 @@ final class MapReplica implements DotSource {
                         RemovalPolicy.LOCAL));
     }
 
-    void foldAll() {
+    public void foldAll() {
         apply(new FoldCounters(CounterFolding.listCandidates(siblings(), null, Long.MAX_VALUE), 0));
     }
 
-    void merge(Siblings peerSiblings) {
+    public void merge(Siblings peerSiblings) {
         apply(new Merge(new ReplicatedRecord(peerSiblings, 3), false));
     }
 
@@ -142,19 +154,19 @@ final class MapReplica implements DotSource {
         return current instanceof RecordLookup.Found found ? found.record().actor() : null;
     }
 
-    Siblings siblings() {
+    public Siblings siblings() {
         return current.siblings();
     }
 
-    MapView view() {
+    public MapView view() {
         return MapView.of(siblings());
     }
 
-    long counterValue() {
+    public long counterValue() {
         return view().counters().getOrDefault("n", BigInteger.ZERO).longValueExact();
     }
 
-    static void mergeAll(MapReplica... replicas) {
+    public static void mergeAll(MapReplica... replicas) {
         for (MapReplica sender : replicas) {
             for (MapReplica receiver : replicas) {
                 receiver.merge(sender.siblings());

@@ -1,6 +1,7 @@
 package coterie.storage;
 
 import coterie.storage.map.MapUpdate;
+import coterie.storage.update.MapWrite;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import org.jspecify.annotations.Nullable;

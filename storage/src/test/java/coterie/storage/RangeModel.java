@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
+import coterie.storage.scan.DeletedRun;
+import coterie.storage.scan.KeyRange;
+import coterie.storage.scan.Page;
+import coterie.storage.scan.RangeEntry;
+import coterie.storage.scan.RangeScan;
+import coterie.storage.update.Update;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.Arrays;

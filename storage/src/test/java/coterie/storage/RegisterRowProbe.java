@@ -4,6 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
+import coterie.storage.row.RegisterRow;
+import coterie.storage.row.RegisterRows;
+import coterie.storage.row.RegisterTombstones;
+import coterie.storage.row.Stamp;
+import coterie.storage.scan.DeletedRun;
+import coterie.storage.scan.Listing;
+import coterie.storage.scan.Page;
+import coterie.storage.scan.RangeEntry;
+import coterie.storage.scan.RegisterListing;
+import coterie.storage.scan.RegisterRowScan;
+import coterie.storage.scan.TableScan;
+import coterie.storage.update.UpdateOutcome;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,14 @@ package coterie.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.update.Change;
+import coterie.storage.update.CoordinatedWrite;
+import coterie.storage.update.DotSource;
+import coterie.storage.update.Merge;
+import coterie.storage.update.SiblingLimits;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;

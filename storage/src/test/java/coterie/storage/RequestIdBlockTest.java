@@ -12,6 +12,8 @@ import coterie.storage.map.CounterSubtotalVersion;
 import coterie.storage.map.IdSpace;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
+import coterie.storage.update.Change;
+import coterie.storage.update.FoldCounters;
 import coterie.storage.version.CausalContext;
 import java.math.BigInteger;
 import java.util.List;

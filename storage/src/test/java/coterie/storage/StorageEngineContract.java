@@ -10,6 +10,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.ring.Key;
 import coterie.storage.EngineHarness.Bounds;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.update.Change;
+import coterie.storage.update.CoordinatedWrite;
+import coterie.storage.update.Merge;
+import coterie.storage.update.SiblingLimits;
+import coterie.storage.update.Slot;
+import coterie.storage.update.UpdateOutcome;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;

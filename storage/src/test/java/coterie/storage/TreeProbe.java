@@ -13,6 +13,10 @@ import coterie.storage.merkle.TreeContribution;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.scan.Scan;
+import coterie.storage.scan.ShardTable;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,6 +1,8 @@
 package coterie.benchmarks.charts;
 
-import coterie.benchmarks.charts.SvgBuilder.Anchor;
+import coterie.simulator.command.svg.Chart;
+import coterie.simulator.command.svg.SvgBuilder;
+import coterie.simulator.command.svg.SvgBuilder.Anchor;
 import java.util.List;
 import java.util.stream.IntStream;
 

@@ -1,6 +1,6 @@
 package coterie.benchmarks.components;
 
-import coterie.storage.RecordLookup;
+import coterie.storage.row.RecordLookup;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;

@@ -1,10 +1,10 @@
 package coterie.benchmarks.endtoend;
 
-import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.SystemUnderTest;
-import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantSummary;
+import coterie.benchmarks.load.workload.Mix;
+import coterie.benchmarks.load.workload.Variant;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

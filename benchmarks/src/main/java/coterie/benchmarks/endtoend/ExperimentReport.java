@@ -5,9 +5,9 @@ import static coterie.benchmarks.harness.Formats.formatOrElse;
 import static coterie.benchmarks.harness.Formats.percent;
 
 import coterie.benchmarks.harness.ResultTable;
-import coterie.benchmarks.load.ClientOperation.Kind;
 import coterie.benchmarks.load.OperationStats;
 import coterie.benchmarks.load.VariantSummary;
+import coterie.benchmarks.load.workload.ClientOperation.Kind;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@ package coterie.benchmarks.endtoend;
 
 import static coterie.benchmarks.harness.Formats.format;
 
-import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.VariantSummary;
+import coterie.benchmarks.load.workload.Mix;
 import coterie.benchmarks.peers.ExternalStore;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package coterie.benchmarks.endtoend;
 
 import static coterie.benchmarks.harness.Formats.format;
 
-import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.ProcessCluster;
 import coterie.benchmarks.load.VariantSummary;
+import coterie.benchmarks.load.workload.Mix;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

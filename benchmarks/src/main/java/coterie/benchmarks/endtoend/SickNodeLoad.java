@@ -1,11 +1,11 @@
 package coterie.benchmarks.endtoend;
 
 import coterie.benchmarks.load.Balancer;
-import coterie.benchmarks.load.ClientOperation;
-import coterie.benchmarks.load.ConsistencySettings;
 import coterie.benchmarks.load.OperationStats;
-import coterie.benchmarks.load.PayloadGenerator;
-import coterie.benchmarks.load.ServerResponse;
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.ConsistencySettings;
+import coterie.benchmarks.load.workload.PayloadGenerator;
+import coterie.benchmarks.load.workload.ServerResponse;
 import coterie.client.Bucket;
 import coterie.client.Codec;
 import coterie.client.Coterie;

@@ -3,12 +3,12 @@ package coterie.benchmarks.endtoend;
 import static coterie.benchmarks.harness.Formats.format;
 import static coterie.benchmarks.harness.Formats.formatOrElse;
 
-import coterie.benchmarks.load.ConsistencySettings;
-import coterie.benchmarks.load.Mix;
 import coterie.benchmarks.load.OperationStats;
 import coterie.benchmarks.load.SystemUnderTest;
-import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantSummary;
+import coterie.benchmarks.load.workload.ConsistencySettings;
+import coterie.benchmarks.load.workload.Mix;
+import coterie.benchmarks.load.workload.Variant;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

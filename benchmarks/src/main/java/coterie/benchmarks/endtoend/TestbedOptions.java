@@ -4,7 +4,7 @@ import coterie.benchmarks.harness.LauncherOption;
 import coterie.benchmarks.harness.PatienceOption;
 import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.Rounds;
-import coterie.benchmarks.load.KeyDistribution;
+import coterie.benchmarks.load.workload.KeyDistribution;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;

@@ -1,7 +1,7 @@
 package coterie.benchmarks.harness;
 
-import coterie.benchmarks.simulation.GitCommit;
 import coterie.cli.command.BuildVersion;
+import coterie.simulator.command.GitCommit;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package coterie.benchmarks.harness;
 
-import coterie.benchmarks.charts.Chart;
+import coterie.simulator.command.svg.Chart;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,5 +1,9 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.ConsistencySettings;
+import coterie.benchmarks.load.workload.PayloadGenerator;
+import coterie.benchmarks.load.workload.ServerResponse;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.Proxy;

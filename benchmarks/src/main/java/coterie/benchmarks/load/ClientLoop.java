@@ -1,5 +1,7 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.ArrivalSchedule;
+import coterie.benchmarks.load.workload.ServerResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;

@@ -1,5 +1,8 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.PayloadGenerator;
+import coterie.benchmarks.load.workload.ServerResponse;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

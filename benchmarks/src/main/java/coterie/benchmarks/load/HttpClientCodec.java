@@ -1,5 +1,7 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.ServerResponse;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

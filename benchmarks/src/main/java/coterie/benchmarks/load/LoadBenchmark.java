@@ -1,6 +1,10 @@
 package coterie.benchmarks.load;
 
 import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.load.workload.ClientContexts;
+import coterie.benchmarks.load.workload.PreloadWorkload;
+import coterie.benchmarks.load.workload.RateProfile;
+import coterie.benchmarks.load.workload.Variant;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

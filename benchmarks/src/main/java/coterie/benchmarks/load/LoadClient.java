@@ -1,5 +1,9 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.PayloadGenerator;
+import coterie.benchmarks.load.workload.ServerResponse;
+import coterie.benchmarks.load.workload.Workload;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Selector;

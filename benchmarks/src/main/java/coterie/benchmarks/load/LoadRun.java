@@ -1,6 +1,15 @@
 package coterie.benchmarks.load;
 
 import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.load.workload.ArrivalSchedule;
+import coterie.benchmarks.load.workload.ClientContexts;
+import coterie.benchmarks.load.workload.KeyDistribution;
+import coterie.benchmarks.load.workload.MixedWorkload;
+import coterie.benchmarks.load.workload.PayloadGenerator;
+import coterie.benchmarks.load.workload.PreloadWorkload;
+import coterie.benchmarks.load.workload.RateProfile;
+import coterie.benchmarks.load.workload.Variant;
+import coterie.benchmarks.load.workload.Workload;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

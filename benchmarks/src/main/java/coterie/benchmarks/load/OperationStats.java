@@ -1,5 +1,7 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.ServerResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

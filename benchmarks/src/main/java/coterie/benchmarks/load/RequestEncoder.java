@@ -1,5 +1,8 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.ConsistencySettings;
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import coterie.ring.Key;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,7 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.ClientOperation;
+
 /**
  * The result of one load run.
  *

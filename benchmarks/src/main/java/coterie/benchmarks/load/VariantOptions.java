@@ -1,5 +1,9 @@
 package coterie.benchmarks.load;
 
+import coterie.benchmarks.load.workload.ConsistencySettings;
+import coterie.benchmarks.load.workload.KeyDistribution;
+import coterie.benchmarks.load.workload.Mix;
+import coterie.benchmarks.load.workload.Variant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -5,6 +5,7 @@ import static coterie.benchmarks.harness.Formats.format;
 import coterie.benchmarks.charts.MeasuredValue;
 import coterie.benchmarks.harness.PairedRatio;
 import coterie.benchmarks.harness.Runs;
+import coterie.benchmarks.load.workload.ClientOperation;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.HdrHistogram.Histogram;
 
-/** The results of all runs of one {@link Variant}. */
+/** The results of all runs of one {@code Variant}. */
 public final class VariantSummary extends Runs<RunResult> {
     private final String name;
     private final double offeredRate;

@@ -1,5 +1,6 @@
 package coterie.benchmarks.micro;
 
+import coterie.cluster.paxos.PaxosLog;
 import coterie.consensus.Bytes;
 import coterie.consensus.Effects;
 import coterie.consensus.Entry;
@@ -12,7 +13,6 @@ import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
 import coterie.consensus.StateMachine;
 import coterie.consensus.Voters;
-import coterie.replication.membership.paxos.PaxosLog;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;
 import java.util.Collection;

@@ -1,9 +1,9 @@
 package coterie.benchmarks.micro;
 
-import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.row.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;

@@ -1,9 +1,9 @@
 package coterie.benchmarks.quorums;
 
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.api.WriteOutcome;
+import coterie.cluster.api.PutRequest;
+import coterie.cluster.api.WriteOutcome;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
 import coterie.ring.Key;
 import coterie.server.Server;
 import coterie.storage.version.CausalContext;

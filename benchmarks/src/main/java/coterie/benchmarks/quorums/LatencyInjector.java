@@ -1,10 +1,10 @@
 package coterie.benchmarks.quorums;
 
-import coterie.replication.shard.Environment;
-import coterie.replication.transport.message.Message;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerRequest;
-import coterie.replication.transport.message.WriteRequest;
+import coterie.cluster.environment.Environment;
+import coterie.cluster.message.Message;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.message.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.server.TransportInterceptor;
 import coterie.storage.Mailbox;

@@ -1,7 +1,7 @@
 package coterie.benchmarks.quorums;
 
 import coterie.benchmarks.harness.ForkFlags;
-import coterie.server.StartException;
+import coterie.server.directory.StartException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

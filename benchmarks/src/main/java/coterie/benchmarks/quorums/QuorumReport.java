@@ -3,13 +3,13 @@ package coterie.benchmarks.quorums;
 import static coterie.benchmarks.harness.Formats.format;
 
 import coterie.benchmarks.charts.BarGridChart;
-import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.charts.MeasuredValue;
 import coterie.benchmarks.harness.Formats;
 import coterie.benchmarks.harness.ResultTable;
 import coterie.benchmarks.quorums.QuorumResults.Estimate;
-import coterie.replication.api.Quorum;
-import coterie.replication.quorum.SurvivedFailures;
+import coterie.cluster.bucket.Quorum;
+import coterie.features.outage.SurvivedFailures;
+import coterie.simulator.command.svg.Chart;
 import java.io.PrintWriter;
 import java.util.Collection;
 import java.util.Collections;

@@ -2,12 +2,12 @@ package coterie.benchmarks.quorums;
 
 import static coterie.benchmarks.harness.Formats.format;
 
-import coterie.benchmarks.charts.Chart;
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.PatienceOption;
 import coterie.benchmarks.harness.ProgressPrinter;
 import coterie.benchmarks.harness.Rounds;
 import coterie.benchmarks.harness.TableOptions;
+import coterie.simulator.command.svg.Chart;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

@@ -2,6 +2,7 @@ package coterie.benchmarks.charts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.simulator.command.svg.Chart;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;

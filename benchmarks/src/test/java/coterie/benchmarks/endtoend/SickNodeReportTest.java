@@ -4,9 +4,9 @@ import static coterie.benchmarks.endtoend.SickNodeReport.ALL_NODES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.benchmarks.endtoend.SickNodeReport.Sample;
-import coterie.benchmarks.load.ClientOperation;
 import coterie.benchmarks.load.OperationStats;
-import coterie.benchmarks.load.ServerResponse;
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.ServerResponse;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.ServerResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

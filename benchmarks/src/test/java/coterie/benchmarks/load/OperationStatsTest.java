@@ -2,6 +2,8 @@ package coterie.benchmarks.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.ServerResponse;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

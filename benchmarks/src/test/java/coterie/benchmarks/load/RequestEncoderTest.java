@@ -3,6 +3,9 @@ package coterie.benchmarks.load;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.benchmarks.load.workload.ClientOperation;
+import coterie.benchmarks.load.workload.ConsistencySettings;
+import coterie.benchmarks.load.workload.PayloadGenerator;
 import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;

@@ -3,6 +3,11 @@ package coterie.benchmarks.load;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import coterie.benchmarks.load.workload.ClientContexts;
+import coterie.benchmarks.load.workload.ConsistencySettings;
+import coterie.benchmarks.load.workload.KeyDistribution;
+import coterie.benchmarks.load.workload.Mix;
+import coterie.benchmarks.load.workload.Variant;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;

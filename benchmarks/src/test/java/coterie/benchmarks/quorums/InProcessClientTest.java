@@ -3,10 +3,10 @@ package coterie.benchmarks.quorums;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.benchmarks.quorums.InProcessClient.Freshness;
-import coterie.replication.api.GetRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.ReplicaCount;
+import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
 import coterie.ring.await.Await;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -3,7 +3,7 @@ package coterie.cli.admin;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.command.UsageException;
-import coterie.http.document.ClusterDocument;
+import coterie.document.ClusterDocument;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.UpgradeText;
-import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.cluster.metadata.ClusterVersion;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -1,9 +1,9 @@
 package coterie.cli.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.http.document.TokensDocument;
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
+import coterie.document.TokensDocument;
 import java.util.List;
 
 /** What a cluster allows without an access token. */

@@ -1,9 +1,9 @@
 package coterie.cli.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.http.document.ClusterDocument.Member;
-import coterie.http.edge.Json;
-import coterie.replication.strong.lock.FencingFloor;
+import coterie.document.ClusterDocument.Member;
+import coterie.features.strong.lock.FencingFloor;
+import coterie.http.protocol.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

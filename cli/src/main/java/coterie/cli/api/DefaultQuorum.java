@@ -2,8 +2,8 @@ package coterie.cli.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import coterie.replication.api.BucketProperties;
-import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.metadata.ClusterVersion;
 
 /**
  * The default quorum of a cluster, or of the cluster that a backup or an export was taken from. It

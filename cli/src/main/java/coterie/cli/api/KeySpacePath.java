@@ -1,6 +1,6 @@
 package coterie.cli.api;
 
-import coterie.http.edge.PercentEncoding;
+import coterie.http.protocol.PercentEncoding;
 import java.nio.charset.StandardCharsets;
 
 /**

@@ -1,7 +1,7 @@
 package coterie.cli.api;
 
-import coterie.http.document.ClusterDocument;
-import coterie.http.document.ClusterDocument.Member;
+import coterie.document.ClusterDocument;
+import coterie.document.ClusterDocument.Member;
 import java.util.List;
 
 /** The regions of a cluster as one node sees them, for the commands that read all keys. */

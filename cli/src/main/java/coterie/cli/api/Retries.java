@@ -1,7 +1,7 @@
 package coterie.cli.api;
 
 import coterie.client.internal.AttemptTag;
-import coterie.replication.shard.Backoff;
+import coterie.cluster.environment.Backoff;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

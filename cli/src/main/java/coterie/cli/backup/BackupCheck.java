@@ -4,12 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ProblemException;
-import coterie.cli.backup.BackupManifest.Kind;
-import coterie.cli.backup.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.BackupManifest.Kind;
+import coterie.cli.backup.store.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupStore;
+import coterie.cli.backup.store.VerifyingStream;
 import coterie.cli.records.LookaheadReader;
 import coterie.cli.records.RecordReader;
-import coterie.cli.transfer.ImportedLine;
 import coterie.cli.transfer.TableRequests;
+import coterie.cli.transfer.lines.ImportedLine;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.request.RequestParser;
 import coterie.dynamodb.request.Shape;

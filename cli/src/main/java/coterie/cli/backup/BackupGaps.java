@@ -1,7 +1,7 @@
 package coterie.cli.backup;
 
 import coterie.cli.api.ProblemException;
-import coterie.server.BackupReader;
+import coterie.server.backup.BackupReader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

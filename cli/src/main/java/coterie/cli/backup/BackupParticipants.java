@@ -5,7 +5,7 @@ import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.RequestException;
 import coterie.cli.api.UnreachableException;
-import coterie.http.document.ClusterDocument;
+import coterie.document.ClusterDocument;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

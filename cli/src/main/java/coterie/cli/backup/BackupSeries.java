@@ -1,6 +1,9 @@
 package coterie.cli.backup;
 
 import coterie.cli.backup.ListedBackup.State;
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.BackupStore;
+import coterie.cli.backup.store.DirectoryStore;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,10 @@
 package coterie.cli.backup;
 
-import coterie.cli.backup.BackupManifest.Kind;
-import coterie.cli.backup.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.BackupManifest.Kind;
+import coterie.cli.backup.store.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupStore;
+import coterie.cli.backup.store.ManifestJson;
 import coterie.cli.records.LineBuffer;
 import coterie.config.FileProblem;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package coterie.cli.backup;
 
+import coterie.cli.backup.store.BackupManifest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

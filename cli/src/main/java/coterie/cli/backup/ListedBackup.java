@@ -1,5 +1,7 @@
 package coterie.cli.backup;
 
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.BackupStore;
 import coterie.cli.output.PlanText;
 import coterie.cli.output.TextTable;
 import coterie.config.FileProblem;

@@ -3,6 +3,8 @@ package coterie.cli.backup;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Retries;
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.BackupStore;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
 import coterie.cli.command.UsageException;

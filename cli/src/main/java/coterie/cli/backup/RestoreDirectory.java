@@ -5,9 +5,12 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import coterie.cli.api.ProblemException;
-import coterie.cli.backup.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupStore;
+import coterie.cli.backup.store.ManifestJson;
+import coterie.cli.backup.store.VerifyingStream;
 import coterie.config.FileProblem;
-import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.file.DurableFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;

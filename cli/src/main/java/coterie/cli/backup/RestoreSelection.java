@@ -3,8 +3,9 @@ package coterie.cli.backup;
 import static java.util.stream.Collectors.groupingBy;
 
 import coterie.cli.api.ProblemException;
-import coterie.cli.backup.BackupManifest.Kind;
-import coterie.cli.backup.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.BackupManifest.Kind;
+import coterie.cli.backup.store.BackupManifest.StoredFile;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

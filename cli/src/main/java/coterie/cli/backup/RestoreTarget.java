@@ -1,6 +1,6 @@
 package coterie.cli.backup;
 
-import coterie.cli.backup.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupManifest.StoredFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;

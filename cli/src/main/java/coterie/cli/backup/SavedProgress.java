@@ -1,8 +1,8 @@
 package coterie.cli.backup;
 
 import coterie.cli.api.ProblemException;
-import coterie.http.edge.Json;
-import coterie.storage.lmdb.DurableFile;
+import coterie.http.protocol.Json;
+import coterie.storage.lmdb.file.DurableFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;

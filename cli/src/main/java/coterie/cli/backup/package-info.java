@@ -1,8 +1,8 @@
 /**
  * Backs up a whole cluster as one logical copy, and restores it.
  *
- * <p>A {@link coterie.cli.backup.BackupManifest} lists the files of a backup, and a {@link
- * coterie.cli.backup.BackupStore} holds them.
+ * <p>A {@link coterie.cli.backup.store.BackupManifest} lists the files of a backup, and a {@link
+ * coterie.cli.backup.store.BackupStore} holds them.
  *
  * <p>{@code PauseTimes} blames a member whose {@code pause} fails, or returns 400 ms after the
  * first. If there is none, it blames the slowest member in {@code pause} and {@code resume}

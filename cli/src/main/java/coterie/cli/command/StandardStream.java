@@ -1,6 +1,6 @@
 package coterie.cli.command;
 
-import coterie.storage.lmdb.OwnerOnly;
+import coterie.storage.lmdb.file.OwnerOnly;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

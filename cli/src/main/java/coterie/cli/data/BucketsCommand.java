@@ -5,8 +5,8 @@ import coterie.cli.options.CoverageWarning;
 import coterie.cli.options.DocumentCommand;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
-import coterie.http.document.BucketsDocument;
-import coterie.http.document.BucketsDocument.Bucket;
+import coterie.document.BucketsDocument;
+import coterie.document.BucketsDocument.Bucket;
 import picocli.CommandLine.Command;
 
 @Command(

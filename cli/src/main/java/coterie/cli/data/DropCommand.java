@@ -13,7 +13,7 @@ import coterie.cli.options.ClientOptions;
 import coterie.cli.options.CoverageWarning;
 import coterie.cli.options.KeyParameters;
 import coterie.client.internal.DeleteCursor;
-import coterie.replication.membership.metadata.Grant;
+import coterie.cluster.metadata.Grant;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

@@ -12,7 +12,7 @@ import coterie.cli.options.KeyPages;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.StrongOptions;
 import coterie.cli.output.StandardOutput;
-import coterie.http.edge.PercentEncoding;
+import coterie.http.protocol.PercentEncoding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

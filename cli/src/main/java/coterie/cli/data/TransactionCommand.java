@@ -6,7 +6,7 @@ import coterie.cli.command.Subcommand;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.StrongOptions;
-import coterie.replication.api.TransactionRequest;
+import coterie.cluster.api.TransactionRequest;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;

@@ -12,7 +12,7 @@ import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.ExpiryOptions;
 import coterie.cli.options.KeyParameters;
-import coterie.http.edge.Json;
+import coterie.http.protocol.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;

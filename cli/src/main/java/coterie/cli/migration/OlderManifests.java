@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.ApiClient;
-import coterie.replication.api.BucketProperties;
+import coterie.cluster.bucket.BucketProperties;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

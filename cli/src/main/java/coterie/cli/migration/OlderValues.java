@@ -1,7 +1,7 @@
 package coterie.cli.migration;
 
 import coterie.cli.records.ExportLine.ImportValue;
-import coterie.http.keys.MapDocument;
+import coterie.http.keys.body.MapDocument;
 
 /** Converts the values in the lines of an earlier release's backup. */
 public final class OlderValues {

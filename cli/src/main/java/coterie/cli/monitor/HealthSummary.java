@@ -1,7 +1,7 @@
 package coterie.cli.monitor;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.http.document.ClusterDocument.Member;
+import coterie.document.ClusterDocument.Member;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package coterie.cli.monitor;
 
-import coterie.http.document.NodeDocument;
+import coterie.document.NodeDocument;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;

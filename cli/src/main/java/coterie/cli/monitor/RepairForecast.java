@@ -1,9 +1,9 @@
 package coterie.cli.monitor;
 
 import coterie.cli.output.PlanText;
-import coterie.http.document.ClusterDocument;
-import coterie.http.document.HintsDocument;
-import coterie.http.document.NodeDocument;
+import coterie.document.ClusterDocument;
+import coterie.document.HintsDocument;
+import coterie.document.NodeDocument;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

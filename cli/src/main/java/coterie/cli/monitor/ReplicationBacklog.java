@@ -1,10 +1,10 @@
 package coterie.cli.monitor;
 
 import coterie.cli.output.TextTable;
-import coterie.http.document.HintsDocument;
-import coterie.http.document.NodeDocument;
-import coterie.http.document.NodeDocument.AntiEntropy;
-import coterie.http.document.NodeDocument.Strong;
+import coterie.document.HintsDocument;
+import coterie.document.NodeDocument;
+import coterie.document.NodeDocument.AntiEntropy;
+import coterie.document.NodeDocument.Strong;
 import coterie.replication.repair.ScrubStatus;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -5,7 +5,7 @@ import coterie.cli.options.KeyParameters;
 import coterie.cli.output.ProgressText;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
-import coterie.http.document.RingDocument;
+import coterie.document.RingDocument;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

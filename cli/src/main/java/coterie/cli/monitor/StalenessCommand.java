@@ -4,7 +4,7 @@ import coterie.advice.Staleness;
 import coterie.cli.options.DocumentCommand;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.TextTable;
-import coterie.replication.api.ReadCheckCount;
+import coterie.cluster.status.ReadCheckCount;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

@@ -14,7 +14,7 @@ import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.client.Coterie;
 import coterie.config.FileProblem;
-import coterie.http.document.ClusterDocument;
+import coterie.document.ClusterDocument;
 import coterie.verify.Canary;
 import coterie.verify.HistoryRecorder;
 import coterie.verify.StrictQuorums;

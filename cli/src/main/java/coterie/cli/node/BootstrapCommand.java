@@ -8,7 +8,7 @@ import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.server.InitialMember;
-import coterie.server.StartException;
+import coterie.server.directory.StartException;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine;

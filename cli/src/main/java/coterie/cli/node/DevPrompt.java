@@ -2,9 +2,9 @@ package coterie.cli.node;
 
 import coterie.cli.output.TextTable;
 import coterie.ring.NodeId;
-import coterie.server.LocalCluster;
 import coterie.server.Server;
-import coterie.server.StartException;
+import coterie.server.directory.StartException;
+import coterie.server.local.LocalCluster;
 import coterie.text.Quantities;
 import java.time.Duration;
 import java.util.ArrayList;

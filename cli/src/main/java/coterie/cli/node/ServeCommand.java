@@ -2,12 +2,12 @@ package coterie.cli.node;
 
 import coterie.cli.command.ExitStatus;
 import coterie.cli.command.Subcommand;
+import coterie.cluster.transport.NameLookup;
 import coterie.config.Configuration;
-import coterie.replication.transport.NameLookup;
 import coterie.server.HostContext;
 import coterie.server.RemovalNotice;
-import coterie.server.StartException;
 import coterie.server.Supervisor;
+import coterie.server.directory.StartException;
 import coterie.telemetry.Logging;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;

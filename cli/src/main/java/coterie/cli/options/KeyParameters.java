@@ -3,7 +3,7 @@ package coterie.cli.options;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.command.UsageException;
-import coterie.http.edge.PercentEncoding;
+import coterie.http.protocol.PercentEncoding;
 import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Parameters;
 

@@ -1,7 +1,7 @@
 package coterie.cli.output;
 
-import coterie.http.document.ChangeDocument;
-import coterie.http.document.PlanDocument;
+import coterie.document.ChangeDocument;
+import coterie.document.PlanDocument;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,8 +1,8 @@
 package coterie.cli.output;
 
-import coterie.http.document.ChangeDocument;
-import coterie.http.document.ChangeDocument.InProgress;
-import coterie.http.document.ChangeDocument.Progress;
+import coterie.document.ChangeDocument;
+import coterie.document.ChangeDocument.InProgress;
+import coterie.document.ChangeDocument.Progress;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,8 +3,8 @@ package coterie.cli.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.cli.api.ApiClient;
-import coterie.http.edge.PercentEncoding;
-import coterie.http.keys.ObjectDocument;
+import coterie.http.keys.body.ObjectDocument;
+import coterie.http.protocol.PercentEncoding;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;

@@ -1,10 +1,10 @@
 package coterie.cli.setup;
 
+import coterie.cluster.metadata.HostPort;
 import coterie.config.HostNames;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
-import coterie.replication.membership.metadata.HostPort;
 import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.Map;

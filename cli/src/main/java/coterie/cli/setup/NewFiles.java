@@ -1,7 +1,7 @@
 package coterie.cli.setup;
 
 import coterie.config.FileProblem;
-import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.file.DurableFile;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

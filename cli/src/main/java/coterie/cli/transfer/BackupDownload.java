@@ -7,7 +7,7 @@ import coterie.cli.options.BackupOptions;
 import coterie.cli.output.StandardOutput;
 import coterie.client.Response;
 import coterie.http.admin.BackupRoutes;
-import coterie.server.BackupFile;
+import coterie.server.backup.BackupFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

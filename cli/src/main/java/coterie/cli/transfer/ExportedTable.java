@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
-import coterie.replication.membership.metadata.Grant;
+import coterie.cluster.metadata.Grant;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;

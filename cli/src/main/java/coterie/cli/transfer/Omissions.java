@@ -5,7 +5,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
 import coterie.config.FileProblem;
-import coterie.storage.lmdb.OwnerOnly;
+import coterie.storage.lmdb.file.OwnerOnly;
 import java.io.BufferedReader;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -8,7 +8,7 @@ import coterie.cli.api.DynamoClient;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.RequestException;
 import coterie.cli.api.ResponseJson;
-import coterie.replication.shard.Backoff;
+import coterie.cluster.environment.Backoff;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;

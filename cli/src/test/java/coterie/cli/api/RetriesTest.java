@@ -3,7 +3,7 @@ package coterie.cli.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.replication.shard.Backoff;
+import coterie.cluster.environment.Backoff;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;

@@ -2,6 +2,8 @@ package coterie.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.DirectoryStore;
 import coterie.storage.lmdb.SyncTrace;
 import java.io.IOException;
 import java.nio.file.Files;

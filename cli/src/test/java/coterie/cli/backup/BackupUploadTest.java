@@ -4,8 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.cli.backup.BackupManifest.Kind;
-import coterie.cli.backup.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.BackupManifest.Kind;
+import coterie.cli.backup.store.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupStore;
+import coterie.cli.backup.store.ManifestJson;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ResponseJson;
-import coterie.cli.backup.BackupManifest.Kind;
-import coterie.cli.backup.BackupManifest.StoredFile;
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.BackupManifest.Kind;
+import coterie.cli.backup.store.BackupManifest.StoredFile;
+import coterie.cli.backup.store.ManifestJson;
 import coterie.cli.transfer.TableDefinition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,7 +24,7 @@ import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
 
 /** Writes a backup with any lines, including those that no cluster would produce. */
-final class HandMadeBackup {
+public final class HandMadeBackup {
 
     /** A table with the partition key {@code p}, and nothing else. */
     static final String PLAIN_TABLE =
@@ -41,7 +43,7 @@ final class HandMadeBackup {
     private final SortedMap<String, JsonNode> buckets = new TreeMap<>();
     private final SortedMap<String, TableDefinition> tables = new TreeMap<>();
 
-    HandMadeBackup(Path directory) {
+    public HandMadeBackup(Path directory) {
         this.directory = directory;
     }
 
@@ -132,7 +134,7 @@ final class HandMadeBackup {
     }
 
     /** Writes the manifest, and returns the backup's location. */
-    Path finish() throws IOException {
+    public Path finish() throws IOException {
         Files.createDirectories(directory);
         // The manifest has only the fields of 0.4.0.
         String fields =

@@ -8,7 +8,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.api.DynamoClient;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.testkit.EmbeddedCluster;
-import coterie.http.keys.MapDocument;
+import coterie.http.keys.body.MapDocument;
 import coterie.ring.Key;
 import coterie.storage.map.MapUpdate;
 import java.io.IOException;

@@ -2,6 +2,9 @@ package coterie.cli.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import coterie.cli.backup.store.BackupManifest;
+import coterie.cli.backup.store.BackupStore;
+import coterie.cli.backup.store.DirectoryStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package coterie.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cli.backup.BackupManifest.Kind;
+import coterie.cli.backup.store.BackupManifest.Kind;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;

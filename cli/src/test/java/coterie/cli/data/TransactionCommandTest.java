@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.CliResult;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.StrongOutcome;
+import coterie.cluster.api.TransactionOutcome;
+import coterie.cluster.api.TransactionRequest;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
-import coterie.replication.api.Failure;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.TransactionOutcome;
-import coterie.replication.api.TransactionRequest;
 import coterie.ring.Key;
 import java.io.IOException;
 import java.nio.charset.Charset;

@@ -3,8 +3,8 @@ package coterie.cli.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.AdminDocuments;
-import coterie.http.document.ClusterDocument;
-import coterie.http.document.NodeDocument;
+import coterie.document.ClusterDocument;
+import coterie.document.NodeDocument;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

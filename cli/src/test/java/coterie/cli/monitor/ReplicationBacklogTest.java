@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.cli.api.AdminDocuments;
 import coterie.cli.api.ResponseJson;
-import coterie.http.document.NodeDocument;
-import coterie.replication.api.Losses;
+import coterie.cluster.status.Losses;
+import coterie.document.NodeDocument;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
+import coterie.cluster.transport.SimulatedNetwork;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
-import coterie.replication.transport.SimulatedNetwork;
 import coterie.server.HostContext;
 import coterie.server.Server;
 import java.io.IOException;

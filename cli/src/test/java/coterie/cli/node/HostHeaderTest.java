@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.NodeUnderTest;
+import coterie.cluster.transport.SimulatedNetwork;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
-import coterie.replication.transport.SimulatedNetwork;
 import coterie.server.HostContext;
 import coterie.server.Server;
 import java.net.InetAddress;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.NodeUnderTest;
-import coterie.replication.transport.TestCertificateAuthority;
+import coterie.cluster.transport.TestCertificateAuthority;
 import coterie.security.Pem;
 import coterie.security.Secrets;
 import java.io.IOException;

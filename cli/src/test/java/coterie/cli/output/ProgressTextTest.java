@@ -3,7 +3,7 @@ package coterie.cli.output;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.AdminDocuments;
-import coterie.http.document.ChangeDocument.InProgress;
+import coterie.document.ChangeDocument.InProgress;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 

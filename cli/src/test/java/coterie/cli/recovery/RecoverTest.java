@@ -11,7 +11,7 @@ import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.server.HostContext;
-import coterie.server.LocalCluster;
+import coterie.server.local.LocalCluster;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

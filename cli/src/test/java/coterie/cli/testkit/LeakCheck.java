@@ -54,19 +54,19 @@ public final class LeakCheck {
                     // 1,024 items.
                     "coterie.dynamodb.store.WritePacing.burstsByKey",
                     // One for each second of the last ten minutes.
-                    "coterie.replication.shard.RetentionClock.readings",
+                    "coterie.cluster.environment.RetentionClock.readings",
                     // 4 MiB.
-                    "coterie.storage.core.DeletedRunCache.runs",
+                    "coterie.storage.core.memtable.DeletedRunCache.runs",
                     // 74 KiB for each partition.
                     "coterie.storage.merkle.MerkleTree.levels",
                     // 512 samples, of which two arrive each second.
                     "coterie.advice.WriteSampler.sampledWrites",
                     // 64 samples for each second of the last minute.
-                    "coterie.http.edge.KeySampler.seconds",
+                    "coterie.http.usage.KeySampler.seconds",
                     // The replies to the forwarded writes of the last minute.
-                    "coterie.replication.shard.ForwardedRequests.recent",
+                    "coterie.cluster.shard.ForwardedRequests.recent",
                     // The ballots of recently used strong keys, up to 16 MiB.
-                    "coterie.replication.strong.Proposers.suspended");
+                    "coterie.features.strong.Proposers.suspended");
 
     /** The same amount of work in each call. */
     public interface Round {

@@ -13,7 +13,7 @@ import coterie.config.Settings;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.server.HostContext;
-import coterie.server.LocalCluster;
+import coterie.server.local.LocalCluster;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

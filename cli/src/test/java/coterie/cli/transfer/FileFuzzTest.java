@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ProblemException;
 import coterie.cli.records.ConcatenatedGzipInputStream;
+import coterie.cli.transfer.lines.ImportedLine;
+import coterie.cli.transfer.lines.LineReader;
 import coterie.config.InvalidSettingException;
 import coterie.config.NodeIdentity;
 import coterie.config.SettingSources;

@@ -10,7 +10,7 @@ import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.server.HostContext;
-import coterie.server.LocalCluster;
+import coterie.server.local.LocalCluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,13 +1,13 @@
 package coterie.http.admin;
 
 import coterie.advice.Advice;
-import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
-import coterie.http.edge.QueryParameters;
-import coterie.http.edge.RequestRejectedException;
-import coterie.http.edge.RequestTarget;
-import coterie.replication.api.BucketProperties;
-import coterie.replication.membership.ClusterView;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.membership.ClusterView;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.QueryParameters;
+import coterie.http.protocol.RequestRejectedException;
+import coterie.http.protocol.RequestTarget;
 import coterie.ring.Key;
 import coterie.text.Quantities;
 import java.time.Duration;

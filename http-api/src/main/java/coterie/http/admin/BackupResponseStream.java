@@ -1,7 +1,7 @@
 package coterie.http.admin;
 
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Problem;
+import coterie.http.protocol.Problem;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;

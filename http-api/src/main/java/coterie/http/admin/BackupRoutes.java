@@ -1,14 +1,14 @@
 package coterie.http.admin;
 
-import static coterie.http.edge.RequestRejectedException.conflict;
+import static coterie.http.protocol.RequestRejectedException.conflict;
 
 import coterie.http.admin.BackupAttempt.Step;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestRejectedException;
-import coterie.http.edge.RequestTarget;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
+import coterie.http.protocol.RequestTarget;
 import coterie.telemetry.Meters;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

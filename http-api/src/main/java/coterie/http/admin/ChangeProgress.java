@@ -1,12 +1,12 @@
 package coterie.http.admin;
 
-import coterie.http.document.ChangeDocument;
-import coterie.http.document.ClusterDocument;
-import coterie.http.edge.Json;
-import coterie.replication.api.Health;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.transport.message.TransferStatus;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.message.TransferStatus;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.status.Health;
+import coterie.document.ChangeDocument;
+import coterie.document.ClusterDocument;
+import coterie.http.protocol.Json;
 import coterie.ring.MemberState;
 import coterie.ring.Membership;
 import coterie.ring.PendingRingChange;

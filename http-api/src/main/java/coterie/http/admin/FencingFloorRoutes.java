@@ -1,15 +1,15 @@
 package coterie.http.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Command;
+import coterie.features.strong.lock.FencingFloor;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Json;
-import coterie.http.edge.RequestRejectedException;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.strong.lock.FencingFloor;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.RequestRejectedException;
 import java.util.Map;
 
 /** Handles {@code /v1/cluster/fencing-floor}: the number that all new fencing tokens exceed. */

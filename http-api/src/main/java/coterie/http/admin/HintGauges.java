@@ -1,6 +1,6 @@
 package coterie.http.admin;
 
-import coterie.replication.membership.ClusterView;
+import coterie.cluster.membership.ClusterView;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.telemetry.Meters;

@@ -1,9 +1,9 @@
 package coterie.http.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.http.edge.Json;
-import coterie.http.edge.RequestRejectedException;
-import coterie.replication.membership.metadata.Command;
+import coterie.cluster.metadata.Command;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import java.util.List;

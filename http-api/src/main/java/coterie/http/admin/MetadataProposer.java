@@ -1,13 +1,13 @@
 package coterie.http.admin;
 
+import coterie.cluster.membership.ClusterChanges;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.membership.log.ProposalResult;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Command;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
-import coterie.replication.membership.ClusterChanges;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.ProposalResult;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.Command;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
 import coterie.ring.NodeId;
 import coterie.ring.RingChangeResult;
 import java.time.Duration;

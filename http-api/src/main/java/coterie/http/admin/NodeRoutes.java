@@ -1,14 +1,14 @@
 package coterie.http.admin;
 
-import coterie.http.document.NodeDocument;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.status.Health;
+import coterie.document.NodeDocument;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Json;
-import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
-import coterie.http.edge.RequestMeter;
-import coterie.http.edge.RequestTarget;
-import coterie.replication.api.Health;
-import coterie.replication.membership.ClusterView;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.RequestTarget;
+import coterie.http.usage.RequestMeter;
 import coterie.ring.NodeId;
 import coterie.storage.StorageStatistics;
 import coterie.telemetry.Meters;

@@ -1,6 +1,6 @@
 package coterie.http.admin;
 
-import coterie.http.document.CorruptionDocument;
+import coterie.document.CorruptionDocument;
 import coterie.storage.CompactionStatus;
 import coterie.storage.StorageStatistics;
 import java.io.IOException;

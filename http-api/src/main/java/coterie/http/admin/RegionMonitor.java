@@ -1,10 +1,10 @@
 package coterie.http.admin;
 
+import coterie.cluster.membership.ClusterChanges;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.status.Lag;
+import coterie.cluster.status.LagReport;
 import coterie.console.RegionStatus;
-import coterie.replication.api.Lag;
-import coterie.replication.api.LagReport;
-import coterie.replication.membership.ClusterChanges;
-import coterie.replication.membership.ClusterView;
 import coterie.ring.NodeId;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MultiGauge;

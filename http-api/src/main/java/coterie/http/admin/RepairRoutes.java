@@ -1,18 +1,18 @@
 package coterie.http.admin;
 
+import coterie.cluster.membership.ClusterChanges;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
+import coterie.cluster.status.LagReport;
 import coterie.console.RegionStatus;
-import coterie.http.document.HintsDocument;
-import coterie.http.document.HintsDocument.Unverified;
-import coterie.http.document.NodeDocument;
+import coterie.document.HintsDocument;
+import coterie.document.HintsDocument.Unverified;
+import coterie.document.NodeDocument;
 import coterie.http.edge.HttpExchange;
-import coterie.replication.api.LagReport;
-import coterie.replication.membership.ClusterChanges;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
+import coterie.node.safety.MemberSafety;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
-import coterie.replication.safety.MemberSafety;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import coterie.telemetry.Meters;

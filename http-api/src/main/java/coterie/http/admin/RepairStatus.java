@@ -1,14 +1,14 @@
 package coterie.http.admin;
 
-import coterie.replication.api.LagReport;
-import coterie.replication.api.ReadCheckReport;
+import coterie.cluster.status.LagReport;
+import coterie.cluster.status.ReadCheckReport;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.LossAcceptance;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
-import coterie.storage.PendingRepair;
+import coterie.storage.row.PendingRepair;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

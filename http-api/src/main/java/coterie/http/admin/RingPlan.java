@@ -1,10 +1,10 @@
 package coterie.http.admin;
 
-import coterie.http.document.ChangeDocument;
-import coterie.http.document.PlanDocument;
-import coterie.http.edge.Json;
-import coterie.replication.api.BucketProperties;
-import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.document.ChangeDocument;
+import coterie.document.PlanDocument;
+import coterie.http.protocol.Json;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

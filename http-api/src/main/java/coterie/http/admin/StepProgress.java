@@ -1,8 +1,8 @@
 package coterie.http.admin;
 
-import coterie.http.document.ChangeDocument;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.transport.message.TransferStatus;
+import coterie.cluster.message.TransferStatus;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.document.ChangeDocument;
 import coterie.ring.Epoch;
 import coterie.ring.IncomingReplica;
 import coterie.ring.Membership;

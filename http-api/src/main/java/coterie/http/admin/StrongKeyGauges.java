@@ -1,9 +1,9 @@
 package coterie.http.admin;
 
-import coterie.http.document.NodeDocument;
-import coterie.replication.api.StrongKeys;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.StrongKeyMetadata;
+import coterie.cluster.api.StrongKeys;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.StrongKeyMetadata;
+import coterie.document.NodeDocument;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;

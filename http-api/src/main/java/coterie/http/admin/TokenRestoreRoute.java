@@ -1,18 +1,18 @@
 package coterie.http.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.Authentication;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Json;
-import coterie.http.edge.RequestRejectedException;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.security.AccessTokens;
 import coterie.security.TokenRotation;
 import io.vertx.core.http.HttpHeaders;

@@ -1,25 +1,25 @@
 package coterie.http.admin;
 
-import static coterie.http.edge.RequestRejectedException.conflict;
+import static coterie.http.protocol.RequestRejectedException.conflict;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.http.document.TokensDocument;
-import coterie.http.document.TokensDocument.Holder;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.CommandResult;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
+import coterie.document.TokensDocument;
+import coterie.document.TokensDocument.Holder;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.Authentication;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Json;
-import coterie.http.edge.Problem;
-import coterie.http.edge.RequestRejectedException;
-import coterie.http.edge.RequestTarget;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.CommandResult;
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.RequestRejectedException;
+import coterie.http.protocol.RequestTarget;
 import coterie.ring.Key;
 import coterie.security.AccessKeys;
 import coterie.security.AccessTokens;

@@ -1,6 +1,8 @@
 package coterie.http.edge;
 
-import coterie.replication.membership.ClusterView;
+import coterie.cluster.membership.ClusterView;
+import coterie.http.protocol.Problem;
+import coterie.http.usage.RequestMeter;
 import io.netty.channel.EventLoop;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -2,9 +2,12 @@ package coterie.http.edge;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.security.AccessTokens;
 import coterie.security.Secrets;
 import coterie.security.TokenRotation;

@@ -1,5 +1,8 @@
 package coterie.http.edge;
 
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.vertx.VertxInternals;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;

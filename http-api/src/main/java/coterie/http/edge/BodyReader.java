@@ -1,5 +1,9 @@
 package coterie.http.edge;
 
+import coterie.http.protocol.BoundedGzipStream;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.storage.memory.HeapCost;
 import coterie.text.Quantities;
 import coterie.vertx.VertxInternals;

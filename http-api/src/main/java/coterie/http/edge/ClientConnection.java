@@ -1,6 +1,7 @@
 package coterie.http.edge;
 
-import coterie.replication.transport.PeerAuthenticator;
+import coterie.cluster.transport.PeerAuthenticator;
+import coterie.http.protocol.Problem;
 import coterie.storage.memory.Quota;
 import coterie.vertx.VertxInternals;
 import io.micrometer.core.instrument.Counter;

@@ -2,6 +2,8 @@ package coterie.http.edge;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
 import coterie.storage.memory.NodeMemory;
 import coterie.storage.memory.Quota;
 import coterie.telemetry.Meters;

@@ -1,8 +1,11 @@
 package coterie.http.edge;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Failure;
-import coterie.replication.membership.ClusterView;
+import coterie.cluster.api.Failure;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.membership.ClusterView;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.storage.version.Value;
 import coterie.text.Quantities;
 import io.vertx.core.MultiMap;

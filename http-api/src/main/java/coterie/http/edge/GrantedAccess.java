@@ -1,6 +1,8 @@
 package coterie.http.edge;
 
-import coterie.replication.membership.metadata.Credential;
+import coterie.cluster.metadata.Credential;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.RequestRejectedException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,7 @@
 package coterie.http.edge;
 
+import coterie.http.protocol.Numbers;
+import coterie.http.protocol.RequestRejectedException;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
 import java.util.List;

@@ -1,5 +1,8 @@
 package coterie.http.edge;
 
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
 import io.netty.util.NetUtil;
 import io.vertx.core.net.HostAndPort;
 import java.util.Collection;

@@ -1,6 +1,12 @@
 package coterie.http.edge;
 
-import coterie.replication.membership.ClusterView;
+import coterie.cluster.membership.ClusterView;
+import coterie.http.protocol.ApiOperation;
+import coterie.http.protocol.KeyPath;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.usage.RequestMeter;
+import coterie.http.usage.UsageMeter;
 import coterie.storage.memory.NodeMemory;
 import coterie.telemetry.Meters;
 import coterie.telemetry.Spans;

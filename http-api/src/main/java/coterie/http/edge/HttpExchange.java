@@ -1,6 +1,15 @@
 package coterie.http.edge;
 
-import coterie.replication.membership.metadata.Credential;
+import coterie.cluster.metadata.Credential;
+import coterie.http.protocol.ApiOperation;
+import coterie.http.protocol.DateHeader;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
+import coterie.http.protocol.ServerSentEvents;
+import coterie.http.protocol.SlicedBody;
+import coterie.http.usage.RequestMeter;
 import coterie.storage.memory.HeapCost;
 import coterie.storage.memory.Quota;
 import coterie.storage.memory.Reservation;

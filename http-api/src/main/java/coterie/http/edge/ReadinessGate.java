@@ -1,5 +1,7 @@
 package coterie.http.edge;
 
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.RequestRejectedException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;

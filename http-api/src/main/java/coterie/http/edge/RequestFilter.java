@@ -1,7 +1,13 @@
 package coterie.http.edge;
 
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
+import coterie.http.protocol.ApiOperation;
+import coterie.http.protocol.KeyPath;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
+import coterie.http.protocol.RequestTarget;
 import io.vertx.core.http.HttpServerResponse;
 
 /**

@@ -1,11 +1,20 @@
 package coterie.http.edge;
 
-import coterie.replication.api.Health;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.RequestTrace;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.Credential;
+import coterie.cluster.api.RequestTrace;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.status.Health;
+import coterie.http.protocol.ApiOperation;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestExplanation;
+import coterie.http.protocol.RequestRejectedException;
+import coterie.http.usage.RejectedUse;
+import coterie.http.usage.RequestMeter;
+import coterie.http.usage.UsageMeter;
+import coterie.http.usage.Use;
 import coterie.ring.Key;
 import coterie.telemetry.Logging;
 import coterie.telemetry.Spans;

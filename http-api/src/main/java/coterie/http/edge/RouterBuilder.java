@@ -1,5 +1,8 @@
 package coterie.http.edge;
 
+import coterie.http.protocol.ApiOperation;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.RequestTarget;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpHeaders;

@@ -1,5 +1,7 @@
 package coterie.http.edge;
 
+import coterie.http.protocol.ApiOperation;
+import coterie.http.protocol.Problem;
 import io.vertx.core.http.HttpServerRequest;
 
 /**
@@ -12,7 +14,7 @@ public interface RpcApi {
     ApiOperation operation(HttpServerRequest request);
 
     /**
-     * Handles a request, or throws {@link RequestRejectedException}.
+     * Handles a request, or throws {@code RequestRejectedException}.
      *
      * @param host the {@code Host} header as the client sent it
      */

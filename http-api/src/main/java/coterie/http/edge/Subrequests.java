@@ -1,6 +1,13 @@
 package coterie.http.edge;
 
 import coterie.console.UsageReport.Kind;
+import coterie.http.protocol.ApiOperation;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
+import coterie.http.usage.RejectedUse;
+import coterie.http.usage.RequestMeter;
+import coterie.http.usage.Use;
 import coterie.ring.Key;
 import coterie.storage.memory.Quota;
 import java.util.ArrayDeque;

@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import coterie.http.protocol.RequestRejectedException;
 import coterie.text.NameSuggester;
 import io.vertx.core.MultiMap;
 import java.util.List;

@@ -1,5 +1,7 @@
 package coterie.http.keys;
 
+import coterie.http.keys.body.MediaType;
+import coterie.http.keys.body.ObjectDocument;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 

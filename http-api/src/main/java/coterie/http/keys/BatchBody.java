@@ -1,9 +1,11 @@
 package coterie.http.keys;
 
 import com.fasterxml.jackson.core.JsonParser;
-import coterie.http.edge.ApiOperation;
-import coterie.http.edge.Json;
-import coterie.http.edge.RequestRejectedException;
+import coterie.http.keys.body.KeyEntry;
+import coterie.http.keys.body.MapUpdateBody;
+import coterie.http.protocol.ApiOperation;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.RequestRejectedException;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;

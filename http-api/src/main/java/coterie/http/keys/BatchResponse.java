@@ -1,13 +1,14 @@
 package coterie.http.keys;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import coterie.cluster.api.WriteOutcome;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Json;
 import coterie.http.edge.Offload;
-import coterie.http.edge.Problem;
 import coterie.http.edge.StreamedResponse;
 import coterie.http.edge.Subrequests;
-import coterie.replication.api.WriteOutcome;
+import coterie.http.keys.body.ObjectDocument;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.Problem;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;

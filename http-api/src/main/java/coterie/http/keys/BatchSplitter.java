@@ -2,10 +2,10 @@ package coterie.http.keys;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import coterie.http.edge.Json;
-import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestRejectedException;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

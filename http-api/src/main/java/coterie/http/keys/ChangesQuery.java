@@ -1,15 +1,15 @@
 package coterie.http.keys;
 
+import coterie.cluster.api.FeedCursor;
+import coterie.cluster.api.FeedRequest;
 import coterie.http.edge.HeaderValues;
-import coterie.http.edge.KeyPath;
-import coterie.http.edge.QueryParameters;
-import coterie.http.edge.RequestRejectedException;
-import coterie.http.edge.RequestTarget;
-import coterie.http.edge.ServerSentEvents;
-import coterie.replication.api.FeedCursor;
-import coterie.replication.api.FeedRequest;
-import coterie.storage.ChangeFilter;
+import coterie.http.protocol.KeyPath;
+import coterie.http.protocol.QueryParameters;
+import coterie.http.protocol.RequestRejectedException;
+import coterie.http.protocol.RequestTarget;
+import coterie.http.protocol.ServerSentEvents;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.scan.ChangeFilter;
 import io.vertx.core.MultiMap;
 import java.util.List;
 import java.util.Set;

@@ -1,13 +1,13 @@
 package coterie.http.keys;
 
-import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Failure;
-import coterie.replication.api.KeyWrite;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.KeyWrite;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
 import coterie.ring.Key;
-import coterie.storage.Change;
 import coterie.storage.map.MapUpdate;
+import coterie.storage.update.Change;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

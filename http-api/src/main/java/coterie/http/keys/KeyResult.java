@@ -1,9 +1,9 @@
 package coterie.http.keys;
 
-import coterie.http.edge.Problem;
+import coterie.cluster.api.PartialRead;
+import coterie.cluster.api.WriteOutcome;
 import coterie.http.edge.Subrequests;
-import coterie.replication.api.PartialRead;
-import coterie.replication.api.WriteOutcome;
+import coterie.http.protocol.Problem;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;

@@ -1,11 +1,11 @@
 package coterie.http.keys;
 
-import coterie.http.edge.QueryParameters;
-import coterie.http.edge.RequestRejectedException;
+import coterie.http.protocol.QueryParameters;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.KeyRange;
+import coterie.storage.scan.KeyRange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

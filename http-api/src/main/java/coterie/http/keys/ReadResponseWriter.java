@@ -1,16 +1,19 @@
 package coterie.http.keys;
 
+import coterie.cluster.api.PartialRead;
+import coterie.cluster.api.QuorumReceipt;
+import coterie.cluster.api.ReadOutcome;
 import coterie.http.edge.BrowserGuard;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Json;
-import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestTarget;
-import coterie.replication.api.PartialRead;
-import coterie.replication.api.QuorumReceipt;
-import coterie.replication.api.ReadOutcome;
+import coterie.http.keys.body.ContextTokens;
+import coterie.http.keys.body.EntityTag;
+import coterie.http.keys.body.ObjectDocument;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestTarget;
 import coterie.ring.Key;
 import coterie.ring.Target;
 import coterie.storage.version.Content;
@@ -66,7 +69,7 @@ final class ReadResponseWriter {
     /**
      * Does the work that grows with the values, on any thread.
      *
-     * @param siblings the {@linkplain MapDocument#clientView client's view} of the read's siblings
+     * @param siblings the client's view of the read's siblings
      */
     static PreparedResponse prepare(
             HttpExchange exchange,

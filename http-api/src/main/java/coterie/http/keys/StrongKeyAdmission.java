@@ -1,15 +1,15 @@
 package coterie.http.keys;
 
+import coterie.cluster.api.Failure;
+import coterie.cluster.metadata.Grant;
+import coterie.cluster.register.FencingToken;
+import coterie.features.strong.lock.FencingTokenValidator;
+import coterie.features.strong.lock.LockName;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.Problem;
 import coterie.http.edge.RequestFilter;
-import coterie.replication.api.Failure;
-import coterie.replication.membership.metadata.Grant;
-import coterie.replication.strong.lock.FencingTokenValidator;
-import coterie.replication.strong.lock.LockName;
-import coterie.replication.strong.register.FencingToken;
+import coterie.http.protocol.Problem;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;

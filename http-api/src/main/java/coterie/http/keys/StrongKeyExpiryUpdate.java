@@ -1,10 +1,10 @@
 package coterie.http.keys;
 
-import coterie.replication.api.Failure;
-import coterie.replication.api.StrongKeys;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongRequest;
-import coterie.replication.strong.register.Condition;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.StrongKeys;
+import coterie.cluster.api.StrongOutcome;
+import coterie.cluster.api.StrongRequest;
+import coterie.cluster.register.Condition;
 import coterie.storage.memory.Reservation;
 import java.util.function.BiConsumer;
 

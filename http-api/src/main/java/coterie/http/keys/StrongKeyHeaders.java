@@ -1,13 +1,13 @@
 package coterie.http.keys;
 
+import coterie.cluster.register.Condition;
+import coterie.cluster.register.FencingToken;
+import coterie.cluster.register.Version;
+import coterie.features.strong.lock.LockName;
 import coterie.http.edge.HeaderValues;
-import coterie.http.edge.Problem;
-import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestRejectedException;
-import coterie.replication.strong.lock.LockName;
-import coterie.replication.strong.register.Condition;
-import coterie.replication.strong.register.FencingToken;
-import coterie.replication.strong.register.Version;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.Key;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;

@@ -1,6 +1,6 @@
 package coterie.http.keys;
 
-import coterie.replication.feed.SharedReads;
+import coterie.features.feed.SharedReads;
 import coterie.ring.Key;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;

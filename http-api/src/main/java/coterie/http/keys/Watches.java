@@ -1,16 +1,16 @@
 package coterie.http.keys;
 
+import coterie.cluster.api.ChangeFeeds;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.api.StrongOutcome;
+import coterie.cluster.membership.ClusterView;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Offload;
-import coterie.http.edge.Problem;
-import coterie.http.edge.QueryParameters;
 import coterie.http.edge.ReadinessGate;
-import coterie.replication.api.ChangeFeeds;
-import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.membership.ClusterView;
-import coterie.storage.Stamp;
+import coterie.http.protocol.Problem;
+import coterie.http.protocol.QueryParameters;
+import coterie.storage.row.Stamp;
 import coterie.text.Quantities;
 import java.time.Duration;
 import java.util.function.BiConsumer;

@@ -7,9 +7,6 @@
  * <p>When one change wakes many watches, {@code WatchReads} lets up to 64 of them share a read. No
  * watch joins a read in flight, whose result could be stale for it. These reads have their own
  * queue, which alternates with that of other requests.
- *
- * <p>{@code RestoreBody} gives the counters of a map a request id that depends only on the map, so
- * that they count once even if two replicas coordinate the same restore.
  */
 @NullMarked
 package coterie.http.keys;

@@ -3,12 +3,12 @@ package coterie.http.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.membership.log.ProposalResult;
+import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.metadata.Command;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.api.Quorum;
-import coterie.replication.membership.ProposalResult;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
 import coterie.ring.Epoch;
 import coterie.ring.RingChangeResult;
 import org.junit.jupiter.api.AutoClose;

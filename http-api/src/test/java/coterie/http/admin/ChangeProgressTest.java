@@ -3,10 +3,10 @@ package coterie.http.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cluster.message.TransferStatus;
+import coterie.cluster.metadata.Command;
 import coterie.http.FakeStore;
-import coterie.http.edge.Json;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.transport.message.TransferStatus;
+import coterie.http.protocol.Json;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.RingChange;

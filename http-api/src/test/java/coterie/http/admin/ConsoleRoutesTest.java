@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.cluster.status.Health;
+import coterie.cluster.status.ReadCheckCount;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
 import coterie.http.ReadCheckCounts;
-import coterie.replication.api.Health;
-import coterie.replication.api.ReadCheckCount;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
 import java.io.ByteArrayInputStream;

@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
+import coterie.cluster.metadata.MetadataCodec;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
-import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import io.vertx.core.http.HttpMethod;

@@ -4,8 +4,9 @@ import static coterie.http.edge.Authentication.identifyWithoutToken;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
+import coterie.http.protocol.RequestRejectedException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -2,9 +2,9 @@ package coterie.http.edge;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.PutRequest;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.api.PutRequest;
 import coterie.ring.Key;
 import coterie.ring.await.Await;
 import coterie.storage.version.Content;

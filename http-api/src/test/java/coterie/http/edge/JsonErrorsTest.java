@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import coterie.http.protocol.Json;
+import coterie.http.protocol.RequestRejectedException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -3,6 +3,7 @@ package coterie.http.edge;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.http.protocol.Json;
 import coterie.ring.property.Property;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -3,11 +3,12 @@ package coterie.http.edge;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.ReadOutcome;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.http.keys.ObjectDocument;
-import coterie.replication.api.Failure;
-import coterie.replication.api.ReadOutcome;
+import coterie.http.keys.body.ObjectDocument;
+import coterie.http.protocol.DateHeader;
 import coterie.ring.Key;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -3,12 +3,12 @@ package coterie.http.edge;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.Credential;
+import coterie.cluster.metadata.Grant;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.Credential;
-import coterie.replication.membership.metadata.Grant;
 import coterie.security.AccessTokens;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

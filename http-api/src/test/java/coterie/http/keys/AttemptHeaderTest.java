@@ -3,10 +3,10 @@ package coterie.http.keys;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.WriteOutcome;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.api.WriteOutcome;
-import coterie.storage.Change;
+import coterie.storage.update.Change;
 import coterie.storage.version.Attempt;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;

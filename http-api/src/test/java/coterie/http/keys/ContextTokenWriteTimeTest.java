@@ -3,13 +3,14 @@ package coterie.http.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.cluster.api.QuorumReceipt;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.api.WriteOutcome;
 import coterie.http.ApiServer;
 import coterie.http.FakeStore;
 import coterie.http.RawClient;
-import coterie.http.keys.ContextTokens.ClientContext;
-import coterie.replication.api.QuorumReceipt;
-import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.WriteOutcome;
+import coterie.http.keys.body.ContextTokens;
+import coterie.http.keys.body.ContextTokens.ClientContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Target;

@@ -3,12 +3,12 @@ package coterie.http.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cluster.api.StrongOutcome;
+import coterie.cluster.api.TransactionRequest;
+import coterie.cluster.register.Version;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.TransactionRequest;
-import coterie.replication.strong.register.Version;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.time.Instant;

@@ -2,10 +2,10 @@ package coterie.http.keys;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.ListRequest;
+import coterie.cluster.bucket.ReplicaCount;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.api.ListRequest;
-import coterie.replication.api.ReplicaCount;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;

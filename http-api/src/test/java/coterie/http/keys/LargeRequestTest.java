@@ -2,16 +2,17 @@ package coterie.http.keys;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.FeedCursor;
+import coterie.cluster.api.FeedOutcome;
+import coterie.cluster.api.SnapshotOutcome;
+import coterie.cluster.api.StrongOutcome;
+import coterie.cluster.register.Version;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.HostCheck;
-import coterie.replication.api.FeedCursor;
-import coterie.replication.api.FeedOutcome;
-import coterie.replication.api.SnapshotOutcome;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.strong.register.Version;
+import coterie.http.keys.body.EventDocuments;
 import coterie.ring.Key;
 import coterie.security.AccessKeys;
 import coterie.security.Secrets;

@@ -3,10 +3,10 @@ package coterie.http.keys;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.Failure;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
-import coterie.replication.api.Failure;
 import coterie.ring.await.Await;
 import java.util.List;
 import java.util.concurrent.ExecutorService;

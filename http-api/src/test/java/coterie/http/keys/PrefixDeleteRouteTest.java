@@ -3,13 +3,13 @@ package coterie.http.keys;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.metadata.Command;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
-import coterie.replication.api.Failure;
-import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.membership.metadata.Command;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;

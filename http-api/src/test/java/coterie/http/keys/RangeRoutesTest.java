@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
+import coterie.http.keys.body.EntityTag;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import java.util.List;

@@ -4,9 +4,10 @@ import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cluster.api.PutRequest;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.api.PutRequest;
+import coterie.http.keys.body.ObjectDocument;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import java.io.IOException;

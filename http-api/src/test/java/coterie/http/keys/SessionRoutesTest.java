@@ -3,11 +3,11 @@ package coterie.http.keys;
 import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.Failure;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.metadata.Command;
 import coterie.http.ApiServer;
 import coterie.http.FakeStore;
-import coterie.replication.api.Failure;
-import coterie.replication.api.Quorum;
-import coterie.replication.membership.metadata.Command;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;

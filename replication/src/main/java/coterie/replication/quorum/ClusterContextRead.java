@@ -1,12 +1,12 @@
 package coterie.replication.quorum;
 
-import coterie.replication.shard.Operation;
-import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerRequest;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.shard.Operation;
+import coterie.cluster.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.StoredRecord;
+import coterie.storage.row.StoredRecord;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayDeque;
 import java.util.Deque;

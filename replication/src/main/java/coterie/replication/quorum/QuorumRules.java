@@ -1,12 +1,12 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.ExtraQuorum;
-import coterie.replication.api.ListRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumSpec;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.shard.ShardContext;
+import coterie.cluster.api.ListRequest;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.ExtraQuorum;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.QuorumSpec;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.shard.ShardContext;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -203,7 +203,7 @@ public record QuorumRules(BucketProperties bucket, int memberCount, boolean name
         return new ReplicaCount.Exactly(Math.min(r, Objects.requireNonNullElse(request.n(), n)));
     }
 
-    QuorumSpec forWrite(QuorumSpec write) {
+    public QuorumSpec forWrite(QuorumSpec write) {
         if (!isAffectedByChange(write) || write.kind() == Quorum.Kind.SESSION) {
             return write;
         }

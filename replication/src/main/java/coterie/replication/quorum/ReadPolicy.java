@@ -1,6 +1,6 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.Failure.ReplicaState;
+import coterie.cluster.api.Failure.ReplicaState;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.storage.version.CausalContext;

@@ -1,13 +1,13 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.shard.Event;
-import coterie.replication.shard.ReplicationOperation;
-import coterie.replication.shard.ShardContext;
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.environment.Event;
+import coterie.cluster.shard.ReplicationOperation;
+import coterie.cluster.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
-import coterie.storage.ReplicatedRecord;
+import coterie.storage.row.ReplicatedRecord;
 import java.util.List;
 
 /** Sends the result of a read to the stale replicas, after the client has its response. */

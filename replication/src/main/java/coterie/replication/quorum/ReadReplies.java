@@ -1,11 +1,11 @@
 package coterie.replication.quorum;
 
-import coterie.replication.transport.message.PeerReply;
+import coterie.cluster.message.PeerReply;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
-import coterie.storage.ReplicatedRecord;
 import coterie.storage.merkle.VersionDigest;
+import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
@@ -14,9 +14,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The replicas' replies to one read, and their merge. */
-final class ReadReplies {
+public final class ReadReplies {
     /** Sending a smaller record costs no more than computing its digest on both nodes. */
-    static final int MIN_RECORD_BYTES_FOR_DIGEST = 512;
+    public static final int MIN_RECORD_BYTES_FOR_DIGEST = 512;
 
     private record PrimaryContext(NodeId node, CausalContext context) {}
 
@@ -88,7 +88,8 @@ final class ReadReplies {
         return digestIfLarge(key, firstRecord);
     }
 
-    static @Nullable VersionDigest digestIfLarge(Key key, @Nullable ReplicatedRecord record) {
+    public static @Nullable VersionDigest digestIfLarge(
+            Key key, @Nullable ReplicatedRecord record) {
         return record == null || record.siblings().sizeBytes() < MIN_RECORD_BYTES_FOR_DIGEST
                 ? null
                 : record.digest(key);

@@ -1,11 +1,11 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.ExtraQuorum;
-import coterie.replication.api.Failure;
-import coterie.replication.api.Failure.ReplicaReport;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumSpec;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.Failure.ReplicaReport;
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.bucket.ExtraQuorum;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.QuorumSpec;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;

@@ -1,10 +1,10 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.GetRequest;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.QuorumSpec;
-import coterie.replication.api.ReadOutcome;
+import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.PutRequest;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.QuorumSpec;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

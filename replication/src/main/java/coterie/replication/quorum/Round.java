@@ -1,12 +1,12 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.ExtraQuorum;
-import coterie.replication.api.Failure;
-import coterie.replication.api.Failure.ReplicaReport;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumReceipt;
-import coterie.replication.api.QuorumSpec;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.Failure.ReplicaReport;
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.api.QuorumReceipt;
+import coterie.cluster.bucket.ExtraQuorum;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.QuorumSpec;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
@@ -298,7 +298,7 @@ public final class Round {
      * Returns the primaries whose position has neither a response nor a pending request: no node
      * was contacted for it, or all have timed out or failed.
      */
-    List<NodeId> primariesNeedingFallback() {
+    public List<NodeId> primariesNeedingFallback() {
         return primaries.stream().filter(this::needsFallback).toList();
     }
 
@@ -314,7 +314,7 @@ public final class Round {
      * Returns the next fallback that may replace the primary, or null if none remains. All
      * coordinators use the same order, so that a read queries the fallbacks that a write used.
      */
-    @Nullable Target nextFallbackFor(NodeId primary, Predicate<NodeId> isEligible) {
+    public @Nullable Target nextFallbackFor(NodeId primary, Predicate<NodeId> isEligible) {
         for (ReplicaSet set : replicaSets) {
             for (NodeId fallback : set.fallbacks()) {
                 if (!recipients.contains(fallback)

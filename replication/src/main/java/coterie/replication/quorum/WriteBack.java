@@ -1,14 +1,14 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.Failure;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.GetRequest;
-import coterie.replication.api.QuorumSpec;
-import coterie.replication.shard.ReplicationOperation;
-import coterie.replication.shard.ShardContext;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.api.GetRequest;
+import coterie.cluster.bucket.QuorumSpec;
+import coterie.cluster.shard.ReplicationOperation;
+import coterie.cluster.shard.ShardContext;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
-import coterie.storage.ReplicatedRecord;
+import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.version.Siblings;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

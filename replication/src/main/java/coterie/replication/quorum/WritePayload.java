@@ -1,8 +1,8 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.KeyWrite;
-import coterie.storage.Change;
-import coterie.storage.StoredRecord;
+import coterie.cluster.api.KeyWrite;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.update.Change;
 import coterie.storage.version.EntryCounts;
 import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;

@@ -1,12 +1,12 @@
 package coterie.replication.quorum;
 
-import coterie.replication.api.Failure;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.KeyWrite;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.QuorumSpec;
-import coterie.replication.shard.Availability;
-import coterie.replication.shard.ShardContext;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.api.KeyWrite;
+import coterie.cluster.api.PutRequest;
+import coterie.cluster.bucket.QuorumSpec;
+import coterie.cluster.shard.Availability;
+import coterie.cluster.shard.ShardContext;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.ring.Topology;

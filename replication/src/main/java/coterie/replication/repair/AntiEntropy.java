@@ -1,16 +1,16 @@
 package coterie.replication.repair;
 
-import coterie.replication.repair.hint.DroppedHintRepair;
-import coterie.replication.shard.Event;
-import coterie.replication.shard.ReplicaPlacement;
-import coterie.replication.shard.ReplicaTrust;
-import coterie.replication.shard.ShardContext;
+import coterie.cluster.environment.Event;
+import coterie.cluster.shard.ReplicaPlacement;
+import coterie.cluster.shard.ReplicaTrust;
+import coterie.cluster.shard.ShardContext;
+import coterie.replication.hint.DroppedHintRepair;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Replicas;
-import coterie.storage.PendingRepair;
 import coterie.storage.merkle.TreeQuery;
+import coterie.storage.row.PendingRepair;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -176,7 +176,7 @@ public final class AntiEntropy {
      * Whether the partition has been verified with every other replica by sessions that began in
      * the last {@code withinMillis}. Starts the missing sessions with responsive peers.
      */
-    boolean isVerifiedWithAll(PartitionId partition, long withinMillis) {
+    public boolean isVerifiedWithAll(PartitionId partition, long withinMillis) {
         return isVerifiedWithAllSince(
                 partition, shard.environment().nanos() - withinMillis * NANOS_PER_MILLI);
     }
@@ -208,7 +208,7 @@ public final class AntiEntropy {
     }
 
     /** Starts a session for each of the pairs that has none, if its peer is responsive. */
-    void compareNow(List<PartitionPeer> pairs) {
+    public void compareNow(List<PartitionPeer> pairs) {
         pairs.stream()
                 .filter(pair -> !runningPairs.contains(pair) && shard.isResponsive(pair.peer()))
                 .forEach(urgentPairs::add);
@@ -405,7 +405,7 @@ public final class AntiEntropy {
     }
 
     /** Returns the result of the last session that verified the pair, or null if none has. */
-    RepairSession.@Nullable Result lastVerifiedSession(PartitionPeer pair) {
+    public RepairSession.@Nullable Result lastVerifiedSession(PartitionPeer pair) {
         return stateOf(pair).lastVerifiedSession;
     }
 }

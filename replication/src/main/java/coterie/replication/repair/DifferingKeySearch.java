@@ -2,7 +2,7 @@ package coterie.replication.repair;
 
 import coterie.replication.repair.LeafComparison.ComparisonScope;
 import coterie.ring.Key;
-import coterie.storage.Scan;
+import coterie.storage.scan.Scan;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,16 +1,16 @@
 package coterie.replication.repair;
 
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.quorum.replica.CorruptRecords;
-import coterie.replication.shard.Event;
-import coterie.replication.shard.ReplicationOperation;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerRequest;
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.environment.Event;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.shard.ReplicationOperation;
+import coterie.replication.replica.CorruptRecords;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
-import coterie.storage.RecordLookup;
-import coterie.storage.ReplicatedRecord;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Siblings;
 import java.util.function.Consumer;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 final class KeyRepair extends ReplicationOperation<KeyRepair.Outcome> {
 
     /**
-     * Much shorter than the grace period of a {@link PurgeProof}, so that no old version is still
+     * Much shorter than the grace period of a {@code PurgeProof}, so that no old version is still
      * in flight when its tombstone is purged.
      */
     static final long TIMEOUT_NANOS = 10_000_000_000L;

@@ -1,7 +1,7 @@
 package coterie.replication.repair;
 
-import coterie.replication.shard.Event;
-import coterie.replication.shard.SendWindow;
+import coterie.cluster.environment.Event;
+import coterie.cluster.shard.SendWindow;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;

@@ -1,19 +1,19 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.CorruptRecords;
-import coterie.replication.shard.BackgroundBudget;
-import coterie.replication.shard.Operation;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.RepairReply;
-import coterie.replication.transport.message.RepairRequest;
+import coterie.cluster.environment.BackgroundBudget;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.RepairReply;
+import coterie.cluster.message.RepairRequest;
+import coterie.cluster.shard.Operation;
+import coterie.replication.replica.CorruptRecords;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
-import coterie.storage.ExpectedVersion;
-import coterie.storage.Page;
-import coterie.storage.RecordLookup;
-import coterie.storage.Scan;
 import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.VersionDigest;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.scan.Page;
+import coterie.storage.scan.Scan;
+import coterie.storage.update.ExpectedVersion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the keys in which two replicas differ under a range of leaves. It reads the versions of
  * both in record order, page by page, like a merge of two sorted lists.
  */
-final class LeafComparison extends Operation<LeafComparison.Result> {
+public final class LeafComparison extends Operation<LeafComparison.Result> {
 
     /**
      * The comparison stops after this many differing keys, so that the caller can recheck them
@@ -187,7 +187,7 @@ final class LeafComparison extends Operation<LeafComparison.Result> {
      * Charges a page to the budget, and returns how long to delay it, in nanoseconds. Both replicas
      * use this.
      */
-    static long chargeForPage(BackgroundBudget budget, Page<Scan.Entry, Key> page) {
+    public static long chargeForPage(BackgroundBudget budget, Page<Scan.Entry, Key> page) {
         return budget.spendWithMaxWait(
                 BackgroundBudget.readCostBytes(page), REPLY_TIMEOUT_NANOS / 2);
     }

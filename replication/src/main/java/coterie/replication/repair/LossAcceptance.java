@@ -1,13 +1,13 @@
 package coterie.replication.repair;
 
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.RangeLosses;
-import coterie.replication.shard.Operation;
-import coterie.replication.shard.PeerShards;
-import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerRequest;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.RangeLosses;
+import coterie.cluster.shard.Operation;
+import coterie.cluster.shard.PeerShards;
+import coterie.cluster.shard.ShardContext;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import java.util.List;

@@ -1,7 +1,7 @@
 package coterie.replication.repair;
 
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.shard.ShardContext;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.MissedChanges;
 import coterie.ring.PartitionId;

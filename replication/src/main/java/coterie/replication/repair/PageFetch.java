@@ -1,13 +1,13 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.CorruptRecords;
-import coterie.replication.shard.BackgroundBudget;
-import coterie.replication.shard.DeliveryOperation;
-import coterie.replication.shard.Event;
-import coterie.replication.transport.message.RepairReply;
-import coterie.replication.transport.message.RepairRequest;
+import coterie.cluster.environment.BackgroundBudget;
+import coterie.cluster.environment.Event;
+import coterie.cluster.message.RepairReply;
+import coterie.cluster.message.RepairRequest;
+import coterie.cluster.shard.DeliveryOperation;
+import coterie.replication.replica.CorruptRecords;
 import coterie.ring.Key;
-import coterie.storage.Scan;
+import coterie.storage.scan.Scan;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;

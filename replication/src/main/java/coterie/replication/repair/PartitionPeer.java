@@ -5,7 +5,8 @@ import coterie.ring.PartitionId;
 import java.util.Comparator;
 
 /** A partition, and a peer that also replicates it. */
-record PartitionPeer(PartitionId partition, NodeId peer) implements Comparable<PartitionPeer> {
+public record PartitionPeer(PartitionId partition, NodeId peer)
+        implements Comparable<PartitionPeer> {
 
     private static final Comparator<PartitionPeer> ORDER =
             Comparator.comparing(PartitionPeer::partition).thenComparing(PartitionPeer::peer);

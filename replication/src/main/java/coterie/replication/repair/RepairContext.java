@@ -1,8 +1,8 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.CorruptRecords;
-import coterie.replication.shard.ShardContext;
-import coterie.replication.shard.TreeRebuilder;
+import coterie.cluster.shard.ShardContext;
+import coterie.cluster.shard.TreeRebuilder;
+import coterie.replication.replica.CorruptRecords;
 import coterie.storage.merkle.TreeShape;
 
 /**
@@ -15,7 +15,7 @@ import coterie.storage.merkle.TreeShape;
 public record RepairContext(
         ShardContext shard, CorruptRecords corruptRecords, TreeRebuilder treeRebuilder) {
 
-    TreeShape treeShape() {
+    public TreeShape treeShape() {
         return treeRebuilder.shape();
     }
 }

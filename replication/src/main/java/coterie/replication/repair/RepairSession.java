@@ -1,18 +1,18 @@
 package coterie.replication.repair;
 
-import coterie.replication.api.Failure.ReplicaState;
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.environment.Event;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.RepairRequest;
+import coterie.cluster.shard.CallFailure;
+import coterie.cluster.shard.PeerCall;
+import coterie.cluster.shard.ShardContext;
 import coterie.replication.repair.LeafComparison.ComparisonScope;
-import coterie.replication.shard.CallFailure;
-import coterie.replication.shard.Event;
-import coterie.replication.shard.PeerCall;
-import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.StoredRecord;
 import coterie.storage.merkle.LeafSpan;
+import coterie.storage.row.StoredRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,16 +1,16 @@
 package coterie.replication.repair;
 
-import coterie.replication.api.Losses;
-import coterie.replication.quorum.replica.CorruptRecords;
-import coterie.replication.shard.CorruptKeys;
-import coterie.replication.shard.Environment;
-import coterie.replication.shard.Event;
-import coterie.replication.shard.ShardContext;
+import coterie.cluster.environment.Environment;
+import coterie.cluster.environment.Event;
+import coterie.cluster.shard.CorruptKeys;
+import coterie.cluster.shard.ShardContext;
+import coterie.cluster.status.Losses;
+import coterie.replication.replica.CorruptRecords;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.RegisterRow;
-import coterie.storage.ScrubScan;
-import coterie.storage.ShardTable;
+import coterie.storage.row.RegisterRow;
+import coterie.storage.scan.ScrubScan;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.table.RowKeys;
 import java.util.ArrayDeque;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.api.Losses;
+import coterie.cluster.status.Losses;
 import java.util.function.Predicate;
 
 /**

@@ -1,12 +1,12 @@
 package coterie.replication.repair;
 
-import coterie.replication.api.Failure.ReplicaState;
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.message.RepairReply;
+import coterie.cluster.message.RepairRequest;
+import coterie.cluster.shard.CallFailure;
+import coterie.cluster.shard.PeerCall;
+import coterie.cluster.shard.ShardContext;
 import coterie.replication.repair.LeafComparison.ComparisonScope;
-import coterie.replication.shard.CallFailure;
-import coterie.replication.shard.PeerCall;
-import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.RepairReply;
-import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.storage.merkle.LeafSpan;

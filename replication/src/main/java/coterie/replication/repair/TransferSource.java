@@ -1,24 +1,24 @@
 package coterie.replication.repair;
 
-import coterie.replication.quorum.replica.CorruptRecords;
-import coterie.replication.shard.BackgroundBudget;
-import coterie.replication.shard.ReplicaPlacement;
-import coterie.replication.shard.ShardContext;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.RepairReply;
-import coterie.replication.transport.message.RepairRequest;
+import coterie.cluster.environment.BackgroundBudget;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.RepairReply;
+import coterie.cluster.message.RepairRequest;
+import coterie.cluster.shard.ReplicaPlacement;
+import coterie.cluster.shard.ShardContext;
+import coterie.replication.replica.CorruptRecords;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Replicas;
-import coterie.storage.ExpectedVersion;
-import coterie.storage.Hint;
-import coterie.storage.Page;
-import coterie.storage.RecordLookup;
-import coterie.storage.Scan;
-import coterie.storage.StoredRecord;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import coterie.storage.merkle.VersionDigest;
+import coterie.storage.row.Hint;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.scan.Page;
+import coterie.storage.scan.Scan;
+import coterie.storage.update.ExpectedVersion;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Serves a peer's partition transfer requests. It sends a partition's records to a new or empty
  * replica, and tells a node that hands over records which versions are missing here.
  */
-final class TransferSource {
+public final class TransferSource {
 
     /** The maximum encoded size of one dot in a context. */
     private static final int MAX_DOT_BYTES = 32;
@@ -40,7 +40,7 @@ final class TransferSource {
     private final ShardContext shard;
     private final CorruptRecords corruptRecords;
 
-    TransferSource(ShardContext shard, CorruptRecords corruptRecords) {
+    public TransferSource(ShardContext shard, CorruptRecords corruptRecords) {
         this.shard = shard;
         this.corruptRecords = corruptRecords;
     }
@@ -50,7 +50,7 @@ final class TransferSource {
      * During a ring change, this node must be an old replica, and the request must match the peer's
      * position in the new ring.
      */
-    boolean canServe(NodeId from, RepairRequest.FetchRecords fetch) {
+    public boolean canServe(NodeId from, RepairRequest.FetchRecords fetch) {
         ReplicaPlacement placement = shard.placement();
         if (!shard.rings().topology().isChanging()) {
             return placement
@@ -65,7 +65,7 @@ final class TransferSource {
     }
 
     /** Serves a request that has passed {@link #canServe}. */
-    void serveFetch(NodeId from, RepairRequest.FetchRecords fetch) {
+    public void serveFetch(NodeId from, RepairRequest.FetchRecords fetch) {
         if (fetch.after() == null) {
             scanIfWorthwhile(from, fetch, new ArrayList<>());
         } else {
@@ -190,7 +190,7 @@ final class TransferSource {
     }
 
     /** Reports which of the exact versions are not durably stored here. */
-    void serveFindMissing(NodeId from, RepairRequest.FindMissing find) {
+    public void serveFindMissing(NodeId from, RepairRequest.FindMissing find) {
         List<ExpectedVersion> versions = find.versions();
         BitSet missing = new BitSet();
         int[] outstanding = {versions.size()};

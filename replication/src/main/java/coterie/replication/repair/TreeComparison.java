@@ -1,9 +1,9 @@
 package coterie.replication.repair;
 
-import coterie.replication.shard.Operation;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.RepairReply;
-import coterie.replication.transport.message.RepairRequest;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.RepairReply;
+import coterie.cluster.message.RepairRequest;
+import coterie.cluster.shard.Operation;
 import coterie.ring.PartitionId;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;

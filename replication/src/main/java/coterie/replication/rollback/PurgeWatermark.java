@@ -1,7 +1,7 @@
 package coterie.replication.rollback;
 
-import coterie.replication.shard.Environment;
-import coterie.replication.transport.message.RollbackMessage.PurgeReport;
+import coterie.cluster.environment.Environment;
+import coterie.cluster.message.RollbackMessage.PurgeReport;
 
 /**
  * The latest {@linkplain PurgeClock purge time} at which a replica stored a tombstone that has been

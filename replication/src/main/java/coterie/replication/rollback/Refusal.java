@@ -7,8 +7,8 @@ public sealed interface Refusal {
 
     /**
      * The directory was rolled back past a purge: it may hold values whose tombstones the other
-     * members have purged, and repair would spread those values again. Both times are
-     * {@linkplain PurgeClock purge times}.
+     * members have purged, and repair would spread those values again. Both times are {@linkplain
+     * PurgeClock purge times}.
      *
      * @param copyId the id that an operator passes to {@code --accept-old-copy} to accept the risk
      * @param currentAtMillis when the directory was last known to be current

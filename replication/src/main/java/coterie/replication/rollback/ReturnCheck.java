@@ -1,6 +1,6 @@
 package coterie.replication.rollback;
 
-import coterie.replication.membership.metadata.MemberDirectories.Registration;
+import coterie.cluster.metadata.MemberDirectories.Registration;
 import coterie.ring.NodeId;
 import java.util.Collection;
 import java.util.Comparator;
@@ -195,7 +195,8 @@ record ReturnCheck(
                 !progress.hasServed && !isAccepted && (mayBeRolledBack || purge != null);
         boolean isQuarantined =
                 (mayHaveMissedPurge && progress.elapsedNanos < TIMEOUT_NANOS)
-                        || (awaitsAll && (isStillRefused() || (mayHaveMissedPurge && purge != null)));
+                        || (awaitsAll
+                                && (isStillRefused() || (mayHaveMissedPurge && purge != null)));
         State state;
         if (isRolledBack && !progress.isLossRecorded && !awaitsAll) {
             state = isQuarantined ? State.REPAIRING_IN_QUARANTINE : State.REPAIRING;

@@ -1,6 +1,14 @@
 package coterie.replication.rollback;
 
-import coterie.replication.membership.metadata.MemberDirectories.Registration;
+import coterie.cluster.environment.Backoff;
+import coterie.cluster.environment.Environment;
+import coterie.cluster.environment.Event;
+import coterie.cluster.environment.RollbackWitnesses;
+import coterie.cluster.message.RollbackMessage.PositionReport;
+import coterie.cluster.message.RollbackMessage.PurgeReport;
+import coterie.cluster.message.RollbackMessage.WitnessReply;
+import coterie.cluster.message.RollbackMessage.WitnessRequest;
+import coterie.cluster.metadata.MemberDirectories.Registration;
 import coterie.replication.rollback.PurgeHistory.Acceptance;
 import coterie.replication.rollback.ReturnCheck.Members;
 import coterie.replication.rollback.ReturnCheck.Progress;
@@ -8,14 +16,6 @@ import coterie.replication.rollback.ReturnCheck.Reply;
 import coterie.replication.rollback.ReturnCheck.Risk;
 import coterie.replication.rollback.ReturnCheck.State;
 import coterie.replication.rollback.ReturnCheck.Verdict;
-import coterie.replication.shard.Backoff;
-import coterie.replication.shard.Environment;
-import coterie.replication.shard.Event;
-import coterie.replication.shard.RollbackWitnesses;
-import coterie.replication.transport.message.RollbackMessage.PositionReport;
-import coterie.replication.transport.message.RollbackMessage.PurgeReport;
-import coterie.replication.transport.message.RollbackMessage.WitnessReply;
-import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that this node's data directory was rolled back, for example to a backup. Its
- * {@link Witness} lets the other members do the same.
+ * Detects that this node's data directory was rolled back, for example to a backup. Its {@link
+ * Witness} lets the other members do the same.
  *
  * <p>A rolled-back directory would reuse dots and break its Paxos promises. So each run of a node
  * ({@link ProcessRun}) has a random id, and the node reports that id and its storage position to

@@ -1,6 +1,6 @@
 package coterie.replication.rollback;
 
-import coterie.replication.shard.StateStore;
+import coterie.cluster.environment.StateStore;
 
 /**
  * The inputs from which a starting node detects whether its data directory was rolled back.

@@ -1,7 +1,7 @@
 package coterie.replication.rollback;
 
-import coterie.replication.membership.metadata.MemberDirectories.Registration;
-import coterie.replication.shard.Event;
+import coterie.cluster.environment.Event;
+import coterie.cluster.metadata.MemberDirectories.Registration;
 import coterie.ring.NodeId;
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,11 +1,11 @@
 package coterie.replication.rollback;
 
-import coterie.replication.shard.Environment;
-import coterie.replication.shard.StateStore;
-import coterie.replication.transport.message.RollbackMessage.PositionReport;
-import coterie.replication.transport.message.RollbackMessage.PurgeReport;
-import coterie.replication.transport.message.RollbackMessage.WitnessReply;
-import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
+import coterie.cluster.environment.Environment;
+import coterie.cluster.environment.StateStore;
+import coterie.cluster.message.RollbackMessage.PositionReport;
+import coterie.cluster.message.RollbackMessage.PurgeReport;
+import coterie.cluster.message.RollbackMessage.WitnessReply;
+import coterie.cluster.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.List;

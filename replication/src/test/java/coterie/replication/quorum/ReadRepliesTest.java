@@ -3,11 +3,11 @@ package coterie.replication.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.replication.transport.message.PeerReply;
+import coterie.cluster.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
-import coterie.storage.ReplicatedRecord;
+import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.DivergedException;

@@ -3,10 +3,10 @@ package coterie.replication.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import coterie.replication.api.Failure;
-import coterie.replication.api.Failure.ReplicaReport;
-import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.Quorum;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.Failure.ReplicaReport;
+import coterie.cluster.api.Failure.ReplicaState;
+import coterie.cluster.bucket.Quorum;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.ring.property.Property;

@@ -7,7 +7,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Replicas;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.StoredRecord;
+import coterie.storage.row.StoredRecord;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;

@@ -2,7 +2,7 @@ package coterie.replication.rollback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.membership.metadata.MemberDirectories.Registration;
+import coterie.cluster.metadata.MemberDirectories.Registration;
 import coterie.replication.rollback.ReturnCheck.Members;
 import coterie.replication.rollback.ReturnCheck.Progress;
 import coterie.replication.rollback.ReturnCheck.Reply;

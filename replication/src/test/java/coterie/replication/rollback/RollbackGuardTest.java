@@ -2,14 +2,14 @@ package coterie.replication.rollback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.membership.metadata.MemberDirectories.Registration;
-import coterie.replication.shard.Event;
-import coterie.replication.testkit.FakeEnvironment;
-import coterie.replication.transport.message.Message;
-import coterie.replication.transport.message.RollbackMessage.PositionReport;
-import coterie.replication.transport.message.RollbackMessage.PurgeReport;
-import coterie.replication.transport.message.RollbackMessage.WitnessReply;
-import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
+import coterie.cluster.environment.Event;
+import coterie.cluster.message.Message;
+import coterie.cluster.message.RollbackMessage.PositionReport;
+import coterie.cluster.message.RollbackMessage.PurgeReport;
+import coterie.cluster.message.RollbackMessage.WitnessReply;
+import coterie.cluster.message.RollbackMessage.WitnessRequest;
+import coterie.cluster.metadata.MemberDirectories.Registration;
+import coterie.cluster.testkit.FakeEnvironment;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.storage.binary.MalformedException;

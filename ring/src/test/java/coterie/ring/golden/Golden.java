@@ -20,7 +20,10 @@ public final class Golden {
     public static final String REWRITE = "golden.rewrite";
 
     /** Tests run in their module's directory. */
-    private static final Path MODULE = Path.of("").toAbsolutePath().getFileName();
+    private static final Path MODULE =
+            Path.of(System.getProperty("coterie.root", ""))
+                    .toAbsolutePath()
+                    .relativize(Path.of("").toAbsolutePath());
 
     private static final Path RESOURCES = Path.of("src", "test", "resources");
 

@@ -1,13 +1,13 @@
 package coterie.server.dynamodb;
 
+import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.Credential;
 import coterie.dynamodb.auth.SignedRequest;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
 import coterie.http.edge.Authentication;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.RequestRejectedException;
-import coterie.replication.membership.ClusterView;
-import coterie.replication.membership.metadata.Credential;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.security.AccessKeys;
 import coterie.security.TokenRotation;
 import io.vertx.core.MultiMap;

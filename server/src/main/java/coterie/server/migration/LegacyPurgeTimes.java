@@ -1,7 +1,7 @@
 package coterie.server.migration;
 
 import coterie.replication.rollback.RunHistory;
-import coterie.storage.lmdb.DurableFile;
+import coterie.storage.lmdb.file.DurableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 

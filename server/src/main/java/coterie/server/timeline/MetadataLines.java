@@ -1,8 +1,8 @@
 package coterie.server.timeline;
 
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.MemberDirectories;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.metadata.MemberDirectories;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;

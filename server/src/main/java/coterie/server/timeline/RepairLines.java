@@ -1,10 +1,10 @@
 package coterie.server.timeline;
 
-import coterie.replication.api.Losses;
-import coterie.replication.shard.ReplicaTrust;
+import coterie.cluster.shard.ReplicaTrust;
+import coterie.cluster.status.Losses;
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
-import coterie.storage.PendingRepair;
+import coterie.storage.row.PendingRepair;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

@@ -1,12 +1,12 @@
 package coterie.server.timeline;
 
-import coterie.replication.Node;
-import coterie.replication.api.Health;
-import coterie.replication.membership.MetadataLog;
-import coterie.replication.membership.MetadataLogView;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.shard.Environment;
-import coterie.replication.shard.ShardDependencies;
+import coterie.cluster.environment.Environment;
+import coterie.cluster.environment.ShardDependencies;
+import coterie.cluster.membership.log.MetadataLog;
+import coterie.cluster.membership.log.MetadataLogView;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.status.Health;
+import coterie.node.Node;
 import coterie.ring.NodeId;
 import coterie.telemetry.Logging;
 import java.nio.file.Path;

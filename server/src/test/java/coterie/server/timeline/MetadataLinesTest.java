@@ -2,10 +2,10 @@ package coterie.server.timeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.testkit.TestMetadata;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.testkit.TestMetadata;
 import coterie.ring.Member;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;

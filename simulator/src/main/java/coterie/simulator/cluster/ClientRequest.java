@@ -1,10 +1,11 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.Failure;
-import coterie.replication.api.ListOutcome;
-import coterie.replication.api.RangeOutcome;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.ListOutcome;
+import coterie.cluster.api.RangeOutcome;
 import coterie.ring.NodeId;
 import coterie.ring.Topology;
+import coterie.simulator.check.Rule;
 import java.util.Arrays;
 import java.util.function.Consumer;
 
@@ -12,7 +13,7 @@ import java.util.function.Consumer;
  * A client's request to one process. It checks that the process responds exactly once and in time,
  * unless the process dies.
  */
-final class ClientRequest {
+public final class ClientRequest {
 
     /** How long after its timeout a response is still on time. */
     private static final long GRACE_NANOS = Scenario.MILLIS;
@@ -25,7 +26,7 @@ final class ClientRequest {
     private final Topology topologyAtStart;
     private boolean hasResponse;
 
-    ClientRequest(
+    public ClientRequest(
             SimulatedCluster cluster,
             SimulatedProcess process,
             String description,
@@ -41,7 +42,7 @@ final class ClientRequest {
     }
 
     /** Wraps the listener so that every response is checked, and only the first is passed on. */
-    <T> Consumer<T> withResponseChecks(Consumer<T> listener) {
+    public <T> Consumer<T> withResponseChecks(Consumer<T> listener) {
         return outcome -> {
             cluster.scheduler().trace("response to " + description, describe(outcome));
             cluster.violations()
@@ -78,7 +79,7 @@ final class ClientRequest {
     }
 
     /** The timeout starts when the node accepts the request, which a stalled process cannot do. */
-    boolean isLate() {
+    public boolean isLate() {
         long acceptedNanos = Math.max(startNanos, process.stalledUntilNanos());
         long realTimeoutNanos = process.machine().clock().toRealNanos(timeoutNanos);
         return cluster.scheduler().now() > acceptedNanos + realTimeoutNanos + GRACE_NANOS;
@@ -95,16 +96,16 @@ final class ClientRequest {
     }
 
     /** The node to which the client sent the request. */
-    NodeId node() {
+    public NodeId node() {
         return process.self();
     }
 
     /** The cluster's latest topology when the request started. */
-    Topology topologyAtStart() {
+    public Topology topologyAtStart() {
         return topologyAtStart;
     }
 
-    long startNanos() {
+    public long startNanos() {
         return startNanos;
     }
 

@@ -4,17 +4,17 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.Hint;
-import coterie.storage.PendingRepair;
-import coterie.storage.RecordLookup;
 import coterie.storage.ShardMap;
-import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.row.Hint;
+import coterie.storage.row.PendingRepair;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.testkit.SimulatedDevice;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.version.Dot;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * The disks of a {@link Machine}, one for each shard. Their contents are accessible whether or not
  * a process is running.
  */
-final class Disks {
+public final class Disks {
 
     private final Partitioner partitioner;
     private final List<SimulatedDisk> disks = new ArrayList<>();
@@ -52,7 +52,7 @@ final class Disks {
         return disks.size();
     }
 
-    int shardOf(Key key) {
+    public int shardOf(Key key) {
         return new ShardMap(disks.size()).shardOf(partitioner.of(key));
     }
 
@@ -68,7 +68,7 @@ final class Disks {
         disks.set(shard, new SimulatedDisk());
     }
 
-    List<SimulatedDisk> copyAll() {
+    public List<SimulatedDisk> copyAll() {
         return disks.stream().map(SimulatedDisk::copy).toList();
     }
 
@@ -111,7 +111,7 @@ final class Disks {
     }
 
     /** Returns the hint for the target and key, or null if it is missing or corrupt. */
-    @Nullable Hint hint(NodeId target, Key key) {
+    public @Nullable Hint hint(NodeId target, Key key) {
         byte[] hint = hintRow(target, key);
         try {
             return hint == null ? null : HintCodec.decode(ByteBuffer.wrap(hint));
@@ -130,7 +130,7 @@ final class Disks {
     }
 
     /** Whether any disk started empty and has not yet completed anti-entropy repair. */
-    boolean needRecovery() {
+    public boolean needRecovery() {
         return disks.stream()
                 .anyMatch(disk ->
                         disk.mayHaveLostData()
@@ -153,7 +153,7 @@ final class Disks {
         }
     }
 
-    List<PendingRepair> pendingRepairs() {
+    public List<PendingRepair> pendingRepairs() {
         return disks.stream()
                 .flatMap(disk -> disk.recoverableRows(ShardTable.PENDING_REPAIRS).keySet().stream())
                 .map(Disks::decodeRepair)
@@ -161,7 +161,7 @@ final class Disks {
     }
 
     /** The number of hints on all disks, for all targets. */
-    int hintCount() {
+    public int hintCount() {
         return disks.stream()
                 .mapToInt(disk -> disk.recoverableRows(ShardTable.HINT_ORDER).size())
                 .sum();
@@ -171,7 +171,7 @@ final class Disks {
      * Whether the record covers the dot and has at least this replica count. A corrupt or
      * unverified record also counts, because it may have contained the write.
      */
-    boolean hasWriteInRecord(Key key, Dot dot, int replicaCount) {
+    public boolean hasWriteInRecord(Key key, Dot dot, int replicaCount) {
         RecordLookup lookup = readRecord(key);
         return !lookup.verified()
                 || (lookup instanceof RecordLookup.Found found
@@ -180,7 +180,7 @@ final class Disks {
     }
 
     /** Whether the hint for the target covers the dot and has at least this replica count. */
-    boolean hasWriteInHint(NodeId target, Key key, Dot dot, int replicaCount) {
+    public boolean hasWriteInHint(NodeId target, Key key, Dot dot, int replicaCount) {
         Hint hint = hint(target, key);
         return hint != null
                 && hint.record().replicaCount() >= replicaCount
@@ -201,7 +201,7 @@ final class Disks {
      * Silently removes the key's record, and the saved Merkle trees that include it. Returns
      * whether the record existed.
      */
-    boolean loseRecord(Key key) {
+    public boolean loseRecord(Key key) {
         diskOf(key).loseTrees();
         return diskOf(key).loseRecord(partitioner.of(key), key);
     }

@@ -4,29 +4,31 @@ import coterie.ring.Key;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.Change;
-import coterie.storage.CoordinatedWrite;
-import coterie.storage.DiscardCorruptHint;
-import coterie.storage.DropRecord;
-import coterie.storage.ExpireHint;
-import coterie.storage.ExpireValues;
-import coterie.storage.FoldCounters;
-import coterie.storage.Hint;
-import coterie.storage.MapWrite;
-import coterie.storage.MarkHintExpirable;
-import coterie.storage.Merge;
-import coterie.storage.MergeDelta;
-import coterie.storage.PendingRepair;
-import coterie.storage.Purge;
-import coterie.storage.RecordLookup;
-import coterie.storage.RemoveDeliveredHint;
-import coterie.storage.ReplicatedRecord;
-import coterie.storage.Slot;
+import coterie.simulator.check.KeyHistory;
+import coterie.simulator.check.Rule;
 import coterie.storage.StorageEngine;
-import coterie.storage.StoreHint;
-import coterie.storage.StoreWriteAsHint;
-import coterie.storage.StoredRecord;
-import coterie.storage.Update;
+import coterie.storage.row.Hint;
+import coterie.storage.row.PendingRepair;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.update.Change;
+import coterie.storage.update.CoordinatedWrite;
+import coterie.storage.update.DiscardCorruptHint;
+import coterie.storage.update.DropRecord;
+import coterie.storage.update.ExpireHint;
+import coterie.storage.update.ExpireValues;
+import coterie.storage.update.FoldCounters;
+import coterie.storage.update.MapWrite;
+import coterie.storage.update.MarkHintExpirable;
+import coterie.storage.update.Merge;
+import coterie.storage.update.MergeDelta;
+import coterie.storage.update.Purge;
+import coterie.storage.update.RemoveDeliveredHint;
+import coterie.storage.update.Slot;
+import coterie.storage.update.StoreHint;
+import coterie.storage.update.StoreWriteAsHint;
+import coterie.storage.update.Update;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -40,7 +42,7 @@ import java.util.TreeMap;
  * target, or leave a pending repair. A hint is <em>counted</em> if it counted towards a write
  * quorum.
  */
-final class HintChecker {
+public final class HintChecker {
 
     private final SimulatedCluster cluster;
     private final Map<HintId, TrackedHint> hints = new TreeMap<>();
@@ -229,7 +231,7 @@ final class HintChecker {
      * Called before a machine starts and at the end of a run. Its tracked hints must still be on
      * disk and still be counted, unless they were delivered just before its process died.
      */
-    void checkStoredHints(Machine machine) {
+    public void checkStoredHints(Machine machine) {
         for (HintId hintId : List.copyOf(hints.keySet())) {
             if (!hintId.holder().equals(machine.id())) {
                 continue;
@@ -279,7 +281,7 @@ final class HintChecker {
     }
 
     /** Whether some primary has a verified record on disk that covers the hint's record. */
-    boolean isVerifiedOnPrimary(Key key, StoredRecord record) {
+    public boolean isVerifiedOnPrimary(Key key, StoredRecord record) {
         return cluster.primaries(key, record.replicaCount()).stream()
                 .anyMatch(primary ->
                         cluster.machine(primary).durableRecord(key)

@@ -1,11 +1,11 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.transport.message.Message;
+import coterie.cluster.message.Message;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.CommitStep;
 import coterie.storage.StorageEngine;
-import coterie.storage.TableScan;
+import coterie.storage.scan.TableScan;
+import coterie.storage.update.CommitStep;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,7 @@ interface Interceptor {
     /** Changes nothing. */
     Interceptor NONE = new Interceptor() {};
 
-    /** Whether the test checks this key itself, instead of a {@link KeyHistory}. */
+    /** Whether the test checks this key itself, instead of a {@code KeyHistory}. */
     default boolean isCheckedByTest(Key key) {
         return false;
     }

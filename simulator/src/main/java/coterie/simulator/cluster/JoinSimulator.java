@@ -8,7 +8,7 @@ import java.util.SplittableRandom;
  * their disks and rejoin under the same id. Any member that knows the machine supplies a snapshot,
  * from which the machine starts as an acceptor that has never voted.
  */
-final class JoinSimulator {
+public final class JoinSimulator {
 
     private static final long POLL_NANOS = 250 * Scenario.MILLIS;
 
@@ -33,7 +33,7 @@ final class JoinSimulator {
      * Starts the machine if a running member knows it as a member, or retires it if it is known as
      * a former member.
      */
-    void tryJoin(Machine machine) {
+    public void tryJoin(Machine machine) {
         for (SimulatedProcess process : cluster.processes()) {
             if (!process.acceptsJoins()) {
                 continue;

@@ -1,21 +1,23 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.membership.metadata.DirectoryId;
-import coterie.replication.membership.metadata.MemberDirectories.Registration;
+import coterie.cluster.metadata.DirectoryId;
+import coterie.cluster.metadata.MemberDirectories.Registration;
+import coterie.cluster.testkit.ClockDrift;
+import coterie.features.strong.StrongShard;
+import coterie.features.strong.replica.RegisterDigests;
 import coterie.replication.rollback.RunHistory;
-import coterie.replication.strong.RegisterDigests;
-import coterie.replication.strong.StrongShard;
-import coterie.replication.testkit.ClockDrift;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.Hint;
-import coterie.storage.RecordLookup;
+import coterie.simulator.check.CoverageEvent;
+import coterie.simulator.check.KeyHistory;
 import coterie.storage.binary.MalformedException;
-import coterie.storage.core.Durability;
 import coterie.storage.core.Salvage;
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.Durability;
+import coterie.storage.core.runtime.StorageSettings;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
+import coterie.storage.row.Hint;
+import coterie.storage.row.RecordLookup;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.testkit.SimulatedShard;
 import java.io.IOException;
@@ -32,7 +34,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated machine. Its disks persist across the processes that run on it, one at a time. */
-final class Machine {
+public final class Machine {
 
     private static final long HOUR_MILLIS = 3_600_000;
 
@@ -96,12 +98,12 @@ final class Machine {
         this.disks = new Disks(cluster.partitioner(), shards);
     }
 
-    void setMetadataLogDisk(StateDisk disk) {
+    public void setMetadataLogDisk(StateDisk disk) {
         metadataLogDisk = disk;
     }
 
     /** Starts a process, unless one is running or the machine is retired. */
-    void start() {
+    public void start() {
         if (predecessor != null && (predecessor.process != null || predecessor.retired)) {
             predecessor.crash();
             cluster.metadataChecker().resetProgress(id);
@@ -137,7 +139,7 @@ final class Machine {
     }
 
     /** Kills the process. Unsynced writes are lost. */
-    void crash() {
+    public void crash() {
         var _ = hasTakenOver();
         SimulatedProcess crashedProcess = process;
         if (crashedProcess != null) {
@@ -159,7 +161,7 @@ final class Machine {
      * Declares the machine dead before its removal from the ring. Clients no longer use it, and its
      * data counts as lost.
      */
-    void declareDead() {
+    public void declareDead() {
         declaredDead = true;
         declaredDeadAtNanos = cluster.scheduler().now();
         retire();
@@ -170,7 +172,7 @@ final class Machine {
     }
 
     /** Takes the machine and its data out of use. */
-    void retire() {
+    public void retire() {
         if (!retired) {
             cluster.scheduler().trace("retire", id.value());
             crash();
@@ -180,18 +182,18 @@ final class Machine {
     }
 
     /** Starts a retired machine again with its old data, even if it was declared dead. */
-    void reactivate() {
+    public void reactivate() {
         retired = false;
         start();
     }
 
     /** The restored files are those of a replaced directory, which an operator lets return. */
-    void readmit() {
+    public void readmit() {
         isReadmitted = true;
     }
 
     /** False from the replacement of a disk until the node knows that its takeover is recorded. */
-    boolean hasTakenOver() {
+    public boolean hasTakenOver() {
         isTakingOver &=
                 process == null
                         || process.node().metadata().directories().currentOf(id) != directoryId;
@@ -203,7 +205,7 @@ final class Machine {
     }
 
     /** Whether its starts overrule a refusal of the directory as outdated. */
-    void setAcceptsOldCopy(boolean accepts) {
+    public void setAcceptsOldCopy(boolean accepts) {
         acceptsOldCopy = accepts;
     }
 
@@ -220,11 +222,11 @@ final class Machine {
         return isRefusedForMissedPurge;
     }
 
-    DirectoryId directoryId() {
+    public DirectoryId directoryId() {
         return new DirectoryId(directoryId, true);
     }
 
-    boolean isRetired() {
+    public boolean isRetired() {
         return retired;
     }
 
@@ -234,7 +236,7 @@ final class Machine {
      *
      * @param drains whether the node first tells its peers, and finishes its requests
      */
-    void stopCleanly(boolean drains, long exitDelayNanos, Runnable onStopped) {
+    public void stopCleanly(boolean drains, long exitDelayNanos, Runnable onStopped) {
         SimulatedProcess stoppingProcess = process;
         if (stoppingProcess == null || stopping) {
             return;
@@ -343,7 +345,7 @@ final class Machine {
     }
 
     /** Replaces the disks of these shards with empty ones. The process must not be running. */
-    void wipe(List<Integer> shards) {
+    public void wipe(List<Integer> shards) {
         if (process != null) {
             throw new IllegalStateException(id + " is still running");
         }
@@ -436,7 +438,7 @@ final class Machine {
     }
 
     /** Replaces all disks with older copies. The process must not be running. */
-    void restore(List<SimulatedDisk> copies, byte[] encodedRunHistory) {
+    public void restore(List<SimulatedDisk> copies, byte[] encodedRunHistory) {
         if (process != null) {
             throw new IllegalStateException(id + " is still running");
         }
@@ -451,7 +453,7 @@ final class Machine {
     }
 
     /** Changes the identity of the machine's files, as a file-by-file copy does. */
-    void changeFileIdentity() {
+    public void changeFileIdentity() {
         fileIdentity++;
         isRollbackCheckPending = true;
     }
@@ -500,12 +502,12 @@ final class Machine {
     }
 
     /** When its disks were last replaced by older copies, or -1. */
-    long restoredAtNanos() {
+    public long restoredAtNanos() {
         return restoredAtNanos;
     }
 
     /** Whether the machine was wiped, restored or declared dead at or after the given time. */
-    boolean hasLostDataSince(long nanos) {
+    public boolean hasLostDataSince(long nanos) {
         return wipedOrRestoredAtNanos >= nanos || declaredDeadAtNanos >= nanos;
     }
 
@@ -518,11 +520,11 @@ final class Machine {
      * Whether the machine lost data that has not been repaired yet, or still awaits its rollback
      * check.
      */
-    boolean isRecovering() {
+    public boolean isRecovering() {
         return awaitsRollbackCheck() || (wipedOrRestoredAtNanos >= 0 && disks.needRecovery());
     }
 
-    boolean awaitsRollbackCheck() {
+    public boolean awaitsRollbackCheck() {
         isRollbackCheckPending =
                 isRollbackCheckPending
                         && !retired
@@ -530,17 +532,17 @@ final class Machine {
         return isRollbackCheckPending;
     }
 
-    Disks disks() {
+    public Disks disks() {
         return disks;
     }
 
     /** Reads the key's record from disk, whether or not a process is running. */
-    RecordLookup durableRecord(Key key) {
+    public RecordLookup durableRecord(Key key) {
         return disks.readRecord(key);
     }
 
     /** The writes that the key's record and hints on this machine contain or supersede. */
-    BitSet storedWrites(Key key) {
+    public BitSet storedWrites(Key key) {
         KeyHistory history = cluster.history(key);
         BitSet writes = new BitSet();
         writes.or(history.writesCoveredBy(durableRecord(key).siblings().context()));
@@ -554,7 +556,7 @@ final class Machine {
     }
 
     /** Does nothing if the record does not exist. */
-    void corruptRecord(Key key) {
+    public void corruptRecord(Key key) {
         if (disks.corruptRecord(key)) {
             cluster.scheduler().trace("corrupt", id + " " + key);
             cluster.recordCoverage(CoverageEvent.RECORD_CORRUPTED);
@@ -563,7 +565,7 @@ final class Machine {
     }
 
     /** Does nothing if there is no readable hint. */
-    void corruptHint(NodeId target, Key key) {
+    public void corruptHint(NodeId target, Key key) {
         Hint hint = disks.hint(target, key);
         if (hint != null && disks.corruptHint(target, key)) {
             cluster.scheduler().trace("corrupt", id + " " + key + " for " + target);
@@ -572,25 +574,25 @@ final class Machine {
         }
     }
 
-    void clearDiskFaults() {
+    public void clearDiskFaults() {
         disks.clearFaults();
     }
 
     /** Adds this delay to every sync of the shard's disk. */
-    void slowDownDisk(int shard, long nanos) {
+    public void slowDownDisk(int shard, long nanos) {
         cluster.scheduler().trace("slow disk", id + " " + shard + " " + nanos);
         disks.disk(shard).device().slowDown(nanos);
     }
 
     /** Blocks every sync of the shard's disk. The first shard's disk also holds the state files. */
-    void hangDisk(int shard) {
+    public void hangDisk(int shard) {
         cluster.scheduler().trace("hung disk", id + " " + shard);
         cluster.recordCoverage(CoverageEvent.DISK_HUNG);
         disks.disk(shard).device().hang();
     }
 
     /** Uses up the free space of the shard's disk, and optionally its reserve. */
-    void fillDisk(int shard, boolean includingReserve) {
+    public void fillDisk(int shard, boolean includingReserve) {
         cluster.scheduler().trace("full disk", id + " " + shard + " " + includingReserve);
         disks.disk(shard).fill(includingReserve);
     }
@@ -600,7 +602,7 @@ final class Machine {
      *
      * @param stored whether the commit is stored despite the failure
      */
-    void failNextCommit(int shard, boolean stored) {
+    public void failNextCommit(int shard, boolean stored) {
         cluster.scheduler().trace("failing disk", id + " " + shard + " " + stored);
         disks.disk(shard)
                 .failSync(
@@ -612,7 +614,7 @@ final class Machine {
                                                 : CoverageEvent.COMMIT_FAILED));
     }
 
-    void setClockSkewMillis(long millis) {
+    public void setClockSkewMillis(long millis) {
         cluster.scheduler().trace("clock", id + " " + millis);
         clockSkewMillis = millis;
         if (Math.abs(millis) > HOUR_MILLIS) {
@@ -624,16 +626,16 @@ final class Machine {
         return cluster.scheduler().time().wallMillis() + clockSkewMillis;
     }
 
-    @Nullable SimulatedProcess process() {
+    public @Nullable SimulatedProcess process() {
         return process;
     }
 
-    @Nullable StateDisk metadataLogDisk() {
+    public @Nullable StateDisk metadataLogDisk() {
         return metadataLogDisk;
     }
 
     /** Stores the history of the process runs of this machine and its peers. */
-    StateDisk runHistoryDisk() {
+    public StateDisk runHistoryDisk() {
         return runHistoryDisk;
     }
 
@@ -642,7 +644,7 @@ final class Machine {
         return removalDisk;
     }
 
-    RunHistory storedRunHistory() {
+    public RunHistory storedRunHistory() {
         try {
             return RunHistory.decode(runHistoryDisk.read());
         } catch (MalformedException malformed) {
@@ -666,11 +668,11 @@ final class Machine {
         return stopping;
     }
 
-    NodeId id() {
+    public NodeId id() {
         return id;
     }
 
-    int shardCount() {
+    public int shardCount() {
         return disks.shardCount();
     }
 }

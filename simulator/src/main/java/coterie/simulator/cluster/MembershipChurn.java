@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.shard.RingSettings;
-import coterie.replication.testkit.VersionPlan;
+import coterie.cluster.settings.RingSettings;
+import coterie.cluster.testkit.VersionPlan;
 import coterie.simulator.consensus.LogProtocol;
 import java.util.SplittableRandom;
 
@@ -35,7 +35,7 @@ public record MembershipChurn(
         VersionPlan versions) {
 
     /** The clock drift that the cluster is designed to tolerate: 1%. */
-    static final int MAX_DRIFT_PPM = 10_000;
+    public static final int MAX_DRIFT_PPM = 10_000;
 
     /** Short leases, so that a script need not wait long for one to expire. */
     static final RingSettings SHORT_LEASES = new RingSettings(2_000 * Scenario.MILLIS, 3);

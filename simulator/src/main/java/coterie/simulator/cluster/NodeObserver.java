@@ -1,18 +1,18 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.Freshness;
-import coterie.replication.api.GetRequest;
-import coterie.replication.api.ReadOutcome;
-import coterie.replication.shard.Event;
+import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.environment.Event;
+import coterie.cluster.status.Freshness;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
-import coterie.storage.Change;
-import coterie.storage.RecordLookup;
-import coterie.storage.UpdateOutcome;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.update.Change;
+import coterie.storage.update.UpdateOutcome;
 import java.util.function.Consumer;
 
 /** Observes the messages, storage operations and events of the nodes in a run, as they happen. */
-interface NodeObserver {
+public interface NodeObserver {
 
     /** Ignores everything. */
     NodeObserver NONE = new NodeObserver() {};

@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.transport.message.Message;
-import coterie.replication.transport.message.MessageCodec;
+import coterie.cluster.message.Message;
+import coterie.cluster.message.MessageCodec;
 import coterie.storage.binary.MalformedException;
 import org.jspecify.annotations.Nullable;
 

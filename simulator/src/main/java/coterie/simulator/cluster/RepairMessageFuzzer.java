@@ -1,17 +1,17 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.transport.message.Message;
-import coterie.replication.transport.message.NodeMessage;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.PeerRequest;
-import coterie.replication.transport.message.RepairReply;
-import coterie.replication.transport.message.RepairRequest;
+import coterie.cluster.message.Message;
+import coterie.cluster.message.NodeMessage;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.message.RepairReply;
+import coterie.cluster.message.RepairRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.ExpectedVersion;
-import coterie.storage.StoredRecord;
 import coterie.storage.merkle.VersionDigest;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.update.ExpectedVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -1,14 +1,14 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.shard.HintSettings;
-import coterie.replication.shard.RepairSettings;
-import coterie.replication.testkit.VersionPlan;
+import coterie.cluster.settings.HintSettings;
+import coterie.cluster.settings.RepairSettings;
+import coterie.cluster.testkit.VersionPlan;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.simulator.consensus.LogProtocol;
-import coterie.storage.Purge;
+import coterie.storage.update.Purge;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,7 +53,7 @@ public record Scenario(
         MembershipChurn churn,
         PlantedFault fault) {
 
-    static final long MILLIS = 1_000_000L;
+    public static final long MILLIS = 1_000_000L;
 
     /** Longer than any request can stay in flight, even if it is delayed or duplicated. */
     private static final long TOMBSTONE_MIN_AGE_MILLIS = 15_000;
@@ -249,10 +249,10 @@ public record Scenario(
     }
 
     /**
-     * A four-node cluster whose only node failures and ring changes are those of a {@link
+     * A four-node cluster whose only node failures and ring changes are those of a {@code
      * RingChangeScript}.
      */
-    static Scenario forScript(long seed, int clients, int maxDriftPpm, PlantedFault fault) {
+    public static Scenario forScript(long seed, int clients, int maxDriftPpm, PlantedFault fault) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x91_07);
         return new Scenario(
                 seed,
@@ -302,7 +302,7 @@ public record Scenario(
     }
 
     /** Returns a copy with other numbers of members and keys. */
-    Scenario withSize(int members, int keyCount) {
+    public Scenario withSize(int members, int keyCount) {
         return with(ring(members, FIXED_PARTITIONS, new SplittableRandom(seed)), keys(keyCount));
     }
 
@@ -327,7 +327,7 @@ public record Scenario(
     }
 
     /** Whether any initial member is outside the home region. */
-    boolean hasRegions() {
+    public boolean hasRegions() {
         return !ring.members().stream().allMatch(Member::isInHomeRegion);
     }
 
@@ -473,7 +473,7 @@ public record Scenario(
      * How many entries a context may keep for actors that wrote none of the current siblings. It is
      * 1 for even seeds, to exercise pruning.
      */
-    int maxPrunableContextEntries() {
+    public int maxPrunableContextEntries() {
         return seed % 2 == 0 ? 1 : Purge.MAX_RETAINED_PRUNABLE_ENTRIES;
     }
 
@@ -481,12 +481,12 @@ public record Scenario(
      * Whether clients pause long enough for tombstones to be purged and hints to expire during the
      * run.
      */
-    boolean isLongRun() {
+    public boolean isLongRun() {
         return thinkTimeNanos > 1_000 * MILLIS;
     }
 
     /** The nodes, in the order of the ring's members. */
-    List<NodeId> nodes() {
+    public List<NodeId> nodes() {
         return ring.members().stream().map(Member::id).toList();
     }
 }

@@ -1,19 +1,19 @@
 package coterie.simulator.cluster;
 
+import coterie.cluster.environment.Event;
+import coterie.cluster.membership.BootstrapSnapshot;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.HostPort;
+import coterie.cluster.metadata.LeaseMetadata;
+import coterie.cluster.metadata.MemberAddress;
+import coterie.cluster.migration.StoredMetadata;
+import coterie.cluster.status.Losses;
+import coterie.cluster.testkit.ClockDrift;
+import coterie.cluster.testkit.Network;
 import coterie.consensus.Snapshot;
-import coterie.replication.NodeRepair;
-import coterie.replication.api.Losses;
-import coterie.replication.membership.BootstrapSnapshot;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.HostPort;
-import coterie.replication.membership.metadata.LeaseMetadata;
-import coterie.replication.membership.metadata.MemberAddress;
-import coterie.replication.migration.StoredMetadata;
-import coterie.replication.shard.Event;
-import coterie.replication.testkit.ClockDrift;
-import coterie.replication.testkit.Network;
+import coterie.node.NodeRepair;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -21,8 +21,17 @@ import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
-import coterie.storage.CoordinatedWrite;
-import coterie.storage.StoredRecord;
+import coterie.simulator.check.CoverageEvent;
+import coterie.simulator.check.IssuedDots;
+import coterie.simulator.check.KeyGuarantees;
+import coterie.simulator.check.KeyHistory;
+import coterie.simulator.check.MetadataLogChecker;
+import coterie.simulator.check.PurgeLedger;
+import coterie.simulator.check.Rule;
+import coterie.simulator.check.TracedScheduler;
+import coterie.simulator.check.Violations;
+import coterie.storage.row.StoredRecord;
+import coterie.storage.update.CoordinatedWrite;
 import coterie.storage.version.Dot;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -43,7 +52,7 @@ import java.util.stream.Stream;
 /**
  * The state of a cluster simulation: the machines, the network, and the true history of every key.
  */
-final class SimulatedCluster {
+public final class SimulatedCluster {
 
     private static final int MAX_N_WITH_RING_CHANGES = 3;
     private static final long OPERATOR_TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
@@ -79,7 +88,7 @@ final class SimulatedCluster {
     private int responseCount;
     private int failureCount;
 
-    SimulatedCluster(
+    public SimulatedCluster(
             Scenario scenario,
             TracedScheduler scheduler,
             SplittableRandom random,
@@ -136,7 +145,7 @@ final class SimulatedCluster {
         }
     }
 
-    static boolean hasReplicasInAllRings(Topology topology, String region) {
+    public static boolean hasReplicasInAllRings(Topology topology, String region) {
         Ring otherRing = topology.extraWriteRing();
         return topology.readRing().regions().contains(region)
                 && (otherRing == null || otherRing.regions().contains(region));
@@ -163,7 +172,7 @@ final class SimulatedCluster {
     }
 
     /** Also knows former members. */
-    String regionOf(NodeId node) {
+    public String regionOf(NodeId node) {
         return regions.getOrDefault(node, Member.HOME_REGION);
     }
 
@@ -179,12 +188,12 @@ final class SimulatedCluster {
     }
 
     /** A placeholder address. The simulated network routes by node id. */
-    static MemberAddress address(NodeId node) {
+    public static MemberAddress address(NodeId node) {
         return new MemberAddress(new HostPort(node.value(), 1), null);
     }
 
     /** Adds a machine with empty disks, without starting it. */
-    Machine addMachine(NodeId id, int shards, SplittableRandom random) {
+    public Machine addMachine(NodeId id, int shards, SplittableRandom random) {
         MembershipChurn churn = scenario.churn();
         ClockDrift clock =
                 churn.hasMetadataLog()
@@ -209,7 +218,7 @@ final class SimulatedCluster {
                 node + " wrongly reports a rollback of its data directory");
     }
 
-    void recordCoverage(CoverageEvent event) {
+    public void recordCoverage(CoverageEvent event) {
         coverageEvents.add(event);
     }
 
@@ -218,17 +227,17 @@ final class SimulatedCluster {
         failureCount += failure ? 1 : 0;
     }
 
-    int responseCount() {
+    public int responseCount() {
         return responseCount;
     }
 
     /** The number of responses that were failures. */
-    int failureCount() {
+    public int failureCount() {
         return failureCount;
     }
 
     /** The listener is called synchronously whenever a node issues a dot. */
-    void addDotListener(Consumer<NodeId> listener) {
+    public void addDotListener(Consumer<NodeId> listener) {
         dotListeners.add(listener);
     }
 
@@ -239,11 +248,11 @@ final class SimulatedCluster {
     }
 
     /** The first n nodes of the key's preference list in each region, or all if there are fewer. */
-    List<NodeId> primaries(Key key, int n) {
+    public List<NodeId> primaries(Key key, int n) {
         return ring().replicas(partitioner().of(key)).nodes(n);
     }
 
-    Machine machine(NodeId id) {
+    public Machine machine(NodeId id) {
         Machine machine = machines.get(id);
         if (machine == null) {
             throw new IllegalArgumentException("unknown machine: " + id);
@@ -252,12 +261,12 @@ final class SimulatedCluster {
     }
 
     /** The machines that are not retired, sorted by id. */
-    List<Machine> machines() {
+    public List<Machine> machines() {
         return machines.values().stream().filter(machine -> !machine.isRetired()).toList();
     }
 
     /** The ids of the machines that are not retired. */
-    List<NodeId> nodes() {
+    public List<NodeId> nodes() {
         return machines().stream().map(Machine::id).toList();
     }
 
@@ -266,12 +275,12 @@ final class SimulatedCluster {
     }
 
     /** The ring that serves reads, according to the latest cluster metadata. */
-    Ring ring() {
+    public Ring ring() {
         return topology().readRing();
     }
 
     /** The smallest number of members that own partitions in any region of any active ring. */
-    int minPartitionOwnerCount() {
+    public int minPartitionOwnerCount() {
         return activeRings()
                 .flatMapToInt(ring -> ring.regions().stream().mapToInt(ring::localListSize))
                 .min()
@@ -288,13 +297,13 @@ final class SimulatedCluster {
      * The largest N that clients request. It is capped if the ring can change, so that not every
      * node stores every key.
      */
-    int maxReplicaCount() {
+    public int maxReplicaCount() {
         int owners = minPartitionOwnerCount();
         return scenario.churn().isRingFixed() ? owners : Math.min(MAX_N_WITH_RING_CHANGES, owners);
     }
 
     /** The active rings, according to the latest cluster metadata. */
-    Topology topology() {
+    public Topology topology() {
         return metadataChecker.latestMetadata().membership().topology();
     }
 
@@ -303,7 +312,7 @@ final class SimulatedCluster {
         return new TreeSet<>(topology().writeReplicas(partitioner().of(key), replicaCount));
     }
 
-    boolean isPrimaryInAllRings(Machine machine, Key key, int replicaCount) {
+    public boolean isPrimaryInAllRings(Machine machine, Key key, int replicaCount) {
         return activeRings()
                 .allMatch(ring ->
                         ring.replicas(partitioner().of(key)).contains(machine.id(), replicaCount));
@@ -313,11 +322,11 @@ final class SimulatedCluster {
      * Whether a majority of the voters can vote without this machine. Always true if there is no
      * metadata log.
      */
-    boolean hasMajorityWithout(Machine victim) {
+    public boolean hasMajorityWithout(Machine victim) {
         return hasMajorityWithout(List.of(victim));
     }
 
-    boolean hasMajorityWithout(List<Machine> victims) {
+    public boolean hasMajorityWithout(List<Machine> victims) {
         if (!scenario.churn().hasMetadataLog()) {
             return true;
         }
@@ -334,7 +343,7 @@ final class SimulatedCluster {
      * Whether the node is no longer a primary of the key in any ring, and a current primary has the
      * write.
      */
-    boolean isHandedOver(Key key, NodeId node, Dot dot, int replicaCount) {
+    public boolean isHandedOver(Key key, NodeId node, Dot dot, int replicaCount) {
         Set<NodeId> currentPrimaries = primariesInAnyRing(key, replicaCount);
         return !currentPrimaries.contains(node)
                 && currentPrimaries.stream()
@@ -342,20 +351,20 @@ final class SimulatedCluster {
                                 machine(other).disks().hasWriteInRecord(key, dot, replicaCount));
     }
 
-    Partitioner partitioner() {
+    public Partitioner partitioner() {
         return scenario.ring().partitioner();
     }
 
-    JoinSimulator joinSimulator() {
+    public JoinSimulator joinSimulator() {
         return joinSimulator;
     }
 
-    MetadataLogChecker metadataChecker() {
+    public MetadataLogChecker metadataChecker() {
         return metadataChecker;
     }
 
     /** The processes that run now. */
-    List<SimulatedProcess> processes() {
+    public List<SimulatedProcess> processes() {
         List<SimulatedProcess> running = new ArrayList<>();
         for (Machine machine : machines.values()) {
             SimulatedProcess process = machine.process();
@@ -370,13 +379,13 @@ final class SimulatedCluster {
      * The running processes that clients may contact, which excludes those of machines that were
      * declared dead.
      */
-    List<SimulatedProcess> servingProcesses() {
+    public List<SimulatedProcess> servingProcesses() {
         return processes().stream()
                 .filter(process -> process.isServing() && !process.machine().isDeclaredDead())
                 .toList();
     }
 
-    KeyHistory history(Key key) {
+    public KeyHistory history(Key key) {
         KeyHistory history = histories.get(key);
         if (history == null) {
             throw new IllegalArgumentException("key is not part of the scenario: " + key);
@@ -384,7 +393,7 @@ final class SimulatedCluster {
         return history;
     }
 
-    KeyGuarantees guarantees(Key key) {
+    public KeyGuarantees guarantees(Key key) {
         KeyGuarantees keyGuarantees = guarantees.get(key);
         if (keyGuarantees == null) {
             throw new IllegalArgumentException("key is not part of the scenario: " + key);
@@ -404,23 +413,23 @@ final class SimulatedCluster {
         return purges;
     }
 
-    HintChecker hintChecker() {
+    public HintChecker hintChecker() {
         return hintChecker;
     }
 
-    Scenario scenario() {
+    public Scenario scenario() {
         return scenario;
     }
 
-    NodeObserver observer() {
+    public NodeObserver observer() {
         return observer;
     }
 
-    TracedScheduler scheduler() {
+    public TracedScheduler scheduler() {
         return scheduler;
     }
 
-    Violations violations() {
+    public Violations violations() {
         return violations;
     }
 
@@ -435,54 +444,54 @@ final class SimulatedCluster {
         return network.random().nextDouble() < disconnectRate;
     }
 
-    Network network() {
+    public Network network() {
         return network;
     }
 
-    boolean hasPendingRingChanges() {
+    public boolean hasPendingRingChanges() {
         return ringChangesPending.getAsBoolean();
     }
 
     /** Whether clients must continue beyond their planned number of requests. */
-    boolean needsClientLoad() {
+    public boolean needsClientLoad() {
         return !healing && (hasPendingRingChanges() || scriptPending.getAsBoolean());
     }
 
     /** Ends the network faults and the extra client load. */
-    void beginHealing() {
+    public void beginHealing() {
         healing = true;
         network.heal();
         setNetworkFaults(Scenario.NetworkFaults.NONE);
     }
 
     /** Makes all current and future processes serve strong keys. */
-    void enableStrongKeys() {
+    public void enableStrongKeys() {
         hasStrongKeys = true;
         processes().forEach(SimulatedProcess::registerDisk);
     }
 
-    boolean hasStrongKeys() {
+    public boolean hasStrongKeys() {
         return hasStrongKeys;
     }
 
-    boolean isHealing() {
+    public boolean isHealing() {
         return healing;
     }
 
-    void setRingChangesPending(BooleanSupplier condition) {
+    public void setRingChangesPending(BooleanSupplier condition) {
         ringChangesPending = condition;
     }
 
     /** Sets the condition that is true while a test script has pending tasks. */
-    void setScriptPending(BooleanSupplier condition) {
+    public void setScriptPending(BooleanSupplier condition) {
         scriptPending = condition;
     }
 
-    Set<CoverageEvent> coverageEvents() {
+    public Set<CoverageEvent> coverageEvents() {
         return coverageEvents;
     }
 
-    Map<Event, Integer> eventCounts() {
+    public Map<Event, Integer> eventCounts() {
         return new EnumMap<>(eventCounts);
     }
 
@@ -507,7 +516,7 @@ final class SimulatedCluster {
     }
 
     /** Finalizes the upgrade. If this proposal fails, the leader repeats it. */
-    void upgrade() {
+    public void upgrade() {
         scheduler.trace("upgrade", "");
         isUpgradeHeld = false;
         Command upgrade = new Command.Upgrade(ClusterVersion.LATEST, topology().epoch());
@@ -527,7 +536,7 @@ final class SimulatedCluster {
      * lost once the other replicas have purged the key. If it did hold the only copy of a write,
      * the final checks still fail.
      */
-    void acceptReportedLosses() {
+    public void acceptReportedLosses() {
         for (SimulatedProcess process : processes()) {
             NodeRepair repair = process.node().repair();
             Losses lost = repair.scrubStatus().lost();

@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.testkit.FakeEnvironment;
+import coterie.cluster.testkit.FakeEnvironment;
+import coterie.simulator.check.TracedScheduler;
 import java.util.SplittableRandom;
 
 /**

@@ -1,6 +1,6 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.testkit.Network;
+import coterie.cluster.testkit.Network;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * breaks when it encounters one. Unlike TCP, it may lose, duplicate and reorder messages, and nodes
  * must tolerate that.
  */
-final class SimulatedLink {
+public final class SimulatedLink {
 
     private static final long SHORTEST_RETRY_NANOS = 20 * Scenario.MILLIS;
     private static final long LONGEST_RETRY_NANOS = 1_000 * Scenario.MILLIS;
@@ -172,7 +172,7 @@ final class SimulatedLink {
     }
 
     /** Breaks the connection if it is still blocked when its heartbeats time out. */
-    void onBlocked() {
+    public void onBlocked() {
         schedule(
                 HEARTBEAT_TIMEOUT_NANOS,
                 "heartbeat timeout",

@@ -1,5 +1,11 @@
 package coterie.simulator.cluster;
 
+import coterie.cluster.environment.Environment;
+import coterie.cluster.membership.log.ConsensusProtocol;
+import coterie.cluster.message.ConsensusMessage;
+import coterie.cluster.message.Message;
+import coterie.cluster.paxos.DurableStateCodec;
+import coterie.cluster.paxos.PaxosLog;
 import coterie.consensus.LogState;
 import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
@@ -9,12 +15,6 @@ import coterie.consensus.member.LogNode;
 import coterie.consensus.member.LogSettings;
 import coterie.consensus.member.MemberMessage;
 import coterie.consensus.paxos.PaxosMessage;
-import coterie.replication.membership.ConsensusProtocol;
-import coterie.replication.membership.paxos.DurableStateCodec;
-import coterie.replication.membership.paxos.PaxosLog;
-import coterie.replication.shard.Environment;
-import coterie.replication.transport.message.ConsensusMessage;
-import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
 import coterie.simulator.consensus.LogProtocol;
 import coterie.storage.binary.MalformedException;

@@ -1,6 +1,7 @@
 package coterie.simulator.cluster;
 
 import coterie.ring.NodeId;
+import coterie.simulator.check.TracedScheduler;
 import coterie.storage.Mailbox;
 
 /** A shard's mailbox in virtual time. It runs tasks one at a time, unless its process has died. */

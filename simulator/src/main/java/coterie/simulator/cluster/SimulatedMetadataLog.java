@@ -1,13 +1,14 @@
 package coterie.simulator.cluster;
 
+import coterie.cluster.environment.Environment;
+import coterie.cluster.environment.StateStore;
+import coterie.cluster.membership.DiskRegistration;
+import coterie.cluster.membership.log.MetadataLog;
+import coterie.cluster.membership.log.MetadataLogListener;
+import coterie.cluster.metadata.ClusterMetadata;
 import coterie.consensus.member.DurableState;
-import coterie.replication.membership.DiskRegistration;
-import coterie.replication.membership.MetadataLog;
-import coterie.replication.membership.MetadataLogListener;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.shard.Environment;
-import coterie.replication.shard.StateStore;
 import coterie.ring.NodeId;
+import coterie.simulator.check.Rule;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,29 +1,31 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.Node;
-import coterie.replication.RemovalGuard;
-import coterie.replication.api.Freshness;
-import coterie.replication.api.GetRequest;
-import coterie.replication.membership.MetadataLog;
-import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.cluster.api.GetRequest;
+import coterie.cluster.environment.Event;
+import coterie.cluster.environment.EventListener;
+import coterie.cluster.environment.PeerListener;
+import coterie.cluster.environment.ShardDependencies;
+import coterie.cluster.environment.StateStore;
+import coterie.cluster.membership.log.MetadataLog;
+import coterie.cluster.message.ConsensusMessage;
+import coterie.cluster.message.Message;
+import coterie.cluster.message.MessageCodec;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.settings.NodeSettings;
+import coterie.cluster.settings.RingSettings;
+import coterie.cluster.status.Freshness;
+import coterie.cluster.testkit.Frames;
+import coterie.node.Node;
+import coterie.node.RemovalGuard;
 import coterie.replication.rollback.ProcessRun;
 import coterie.replication.rollback.RollbackInputs;
-import coterie.replication.shard.Event;
-import coterie.replication.shard.EventListener;
-import coterie.replication.shard.NodeSettings;
-import coterie.replication.shard.PeerListener;
-import coterie.replication.shard.RingSettings;
-import coterie.replication.shard.ShardDependencies;
-import coterie.replication.shard.StateStore;
-import coterie.replication.testkit.Frames;
-import coterie.replication.transport.message.ConsensusMessage;
-import coterie.replication.transport.message.Message;
-import coterie.replication.transport.message.MessageCodec;
-import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
-import coterie.storage.SiblingLimits;
+import coterie.simulator.check.CoverageEvent;
+import coterie.simulator.check.Rule;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.testkit.SimulatedShard;
+import coterie.storage.update.SiblingLimits;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * One simulated process of a node, from its start to its death. Afterwards none of its code runs:
  * its mailboxes and timers are inert, and its disks have lost all unsynced writes.
  */
-final class SimulatedProcess {
+public final class SimulatedProcess {
 
     private static final long PROBE_NANOS = 500 * Scenario.MILLIS;
     private static final long LOOPBACK_DELAY_NANOS = 5_000;
@@ -215,7 +217,7 @@ final class SimulatedProcess {
      */
     // AssertionError is caught too, because assertions are enabled.
     @SuppressWarnings("CatchingUnchecked")
-    void runIfAlive(Runnable task) {
+    public void runIfAlive(Runnable task) {
         if (!alive) {
             return;
         }
@@ -322,7 +324,7 @@ final class SimulatedProcess {
     }
 
     /** Passes a message directly to the node. */
-    void deliver(NodeId from, Message message) {
+    public void deliver(NodeId from, Message message) {
         runIfAlive(() -> peerListener.onMessage(from, message));
     }
 
@@ -400,17 +402,17 @@ final class SimulatedProcess {
     }
 
     /** The task is run once this process has died. */
-    void onDeath(Runnable task) {
+    public void onDeath(Runnable task) {
         deathListeners.add(task);
     }
 
     /** Pauses one shard for the given time. */
-    void stall(int shard, long nanos) {
+    public void stall(int shard, long nanos) {
         mailboxes.get(shard % mailboxes.size()).stall(nanos);
     }
 
     /** Sends invalid anti-entropy messages for the given time. */
-    void fuzzRepairMessages(long nanos) {
+    public void fuzzRepairMessages(long nanos) {
         cluster.scheduler().trace("fuzz repair messages", self() + " " + nanos);
         fuzzUntilNanos = cluster.scheduler().now() + nanos;
     }
@@ -424,7 +426,7 @@ final class SimulatedProcess {
         return latest;
     }
 
-    SimulatedLink link(NodeId peer) {
+    public SimulatedLink link(NodeId peer) {
         return links.computeIfAbsent(peer, _ -> new SimulatedLink(cluster, this, peer));
     }
 
@@ -432,7 +434,7 @@ final class SimulatedProcess {
         return alive;
     }
 
-    NodeId self() {
+    public NodeId self() {
         return machine.id();
     }
 
@@ -440,7 +442,7 @@ final class SimulatedProcess {
         return machine;
     }
 
-    Node node() {
+    public Node node() {
         return node;
     }
 
@@ -448,17 +450,17 @@ final class SimulatedProcess {
         return shardDependencies;
     }
 
-    List<SimulatedShard> shards() {
+    public List<SimulatedShard> shards() {
         return shards;
     }
 
     /** The client requests to which this process has not responded yet. */
-    Set<ClientRequest> pendingRequests() {
+    public Set<ClientRequest> pendingRequests() {
         return pendingRequests;
     }
 
     /** Suspends the machine for the given time. Tasks that become due run when it resumes. */
-    void suspend(long nanos) {
+    public void suspend(long nanos) {
         for (SimulatedMailbox mailbox : mailboxes) {
             mailbox.stall(nanos);
         }
@@ -468,7 +470,7 @@ final class SimulatedProcess {
     }
 
     /** Reads this process's monotonic clock, whose origin is arbitrary. */
-    long clockNanos() {
+    public long clockNanos() {
         return clockOriginNanos + machine.clock().toLocalNanos(cluster.scheduler().now());
     }
 }

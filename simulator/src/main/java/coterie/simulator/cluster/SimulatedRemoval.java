@@ -1,8 +1,9 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.RemovalGuard;
-import coterie.replication.shard.StateStore;
+import coterie.cluster.environment.StateStore;
+import coterie.node.RemovalGuard;
 import coterie.ring.NodeId;
+import coterie.simulator.check.TracedScheduler;
 
 /** Carries out what a process's {@link RemovalGuard} decides. */
 final class SimulatedRemoval implements RemovalGuard.Host {

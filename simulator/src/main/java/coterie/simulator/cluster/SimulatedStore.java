@@ -1,6 +1,6 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.shard.StateStore;
+import coterie.cluster.environment.StateStore;
 import coterie.storage.testkit.SimulatedDevice;
 import java.util.SplittableRandom;
 

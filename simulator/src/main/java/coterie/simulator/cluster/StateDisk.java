@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * A machine's simulated storage for one small state outside its shards. Each save replaces the
  * previous state, and a crash during a save leaves either the old state or the new one.
  */
-final class StateDisk {
+public final class StateDisk {
 
     private byte[] savedState;
     private byte @Nullable [] pendingState;
@@ -15,12 +15,12 @@ final class StateDisk {
     /**
      * @param initialState what is on the disk before the first save
      */
-    StateDisk(byte[] initialState) {
+    public StateDisk(byte[] initialState) {
         this.savedState = initialState;
     }
 
     /** Returns the last durable state. */
-    byte[] read() {
+    public byte[] read() {
         return savedState;
     }
 

@@ -2,21 +2,17 @@
  * The deterministic cluster simulation: whole clusters in one thread, generated from a seed, with a
  * virtual clock and a faulty network and disks.
  *
- * <p>Read {@link coterie.simulator.cluster.Simulation}, then {@link
- * coterie.simulator.cluster.Scenario} for the parameters. {@link
- * coterie.simulator.cluster.SimulatedCluster}, {@link coterie.simulator.cluster.Machine} and {@link
- * coterie.simulator.cluster.SimulatedProcess} model the cluster. {@link
- * coterie.simulator.cluster.SimulatedClient} and {@link coterie.simulator.cluster.Nemesis} generate
- * requests and failures. {@link coterie.simulator.cluster.KeyHistory}, {@link
- * coterie.simulator.cluster.KeyGuarantees} and {@link coterie.simulator.cluster.ResponseChecker}
- * record the true history and check responses. {@link coterie.simulator.cluster.Rule} lists the
- * checked properties.
+ * <p>Read {@link coterie.simulator.run.Simulation}, then {@link coterie.simulator.cluster.Scenario}
+ * for the parameters. {@link coterie.simulator.cluster.SimulatedCluster}, {@link
+ * coterie.simulator.cluster.Machine} and {@link coterie.simulator.cluster.SimulatedProcess} model
+ * the cluster. {@link coterie.simulator.run.SimulatedClient} and {@link
+ * coterie.simulator.run.Nemesis} generate requests and failures. {@link
+ * coterie.simulator.check.KeyHistory}, {@link coterie.simulator.check.KeyGuarantees} and {@link
+ * coterie.simulator.run.ResponseChecker} record the true history and check responses. {@link
+ * coterie.simulator.check.Rule} lists the checked properties.
  *
  * <p>This package obeys the same bans on clocks, threads and randomness as the node's code. It uses
  * no test library, because {@code ./coterie simulate} also runs it.
- *
- * <p>Each {@code Rule} has a {@code PlantedFault}. The seed that exposes a fault also runs without
- * it, and fails if the product has the same bug. The following checks are in the test sources.
  *
  * <p>{@code AvailabilityCheck} runs after healing, and again after purges, folds and expiry, and
  * after a step of all clocks and a restart.

@@ -1,11 +1,11 @@
 package coterie.simulator.consensus;
 
+import coterie.cluster.testkit.Network;
 import coterie.consensus.LogMessage;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.consensus.member.LogSettings;
 import coterie.consensus.paxos.PaxosMessage;
-import coterie.replication.testkit.Network;
 import coterie.ring.NodeId;
 import coterie.storage.testkit.VirtualTime;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package coterie.simulator.consensus;
 
-import coterie.replication.testkit.Network;
+import coterie.cluster.testkit.Network;
 import coterie.storage.testkit.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,8 +2,9 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.Event;
-import coterie.replication.testkit.Seeds;
+import coterie.cluster.environment.Event;
+import coterie.cluster.testkit.Seeds;
+import coterie.simulator.run.Simulation;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

@@ -2,7 +2,7 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.testkit.FakeEnvironment;
+import coterie.cluster.testkit.FakeEnvironment;
 import org.junit.jupiter.api.Test;
 
 class ClientLoopPauseTest {

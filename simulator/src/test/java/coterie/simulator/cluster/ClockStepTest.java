@@ -2,13 +2,14 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongRequest;
-import coterie.replication.membership.ClockStatus;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.shard.Event;
-import coterie.replication.strong.register.Condition;
+import coterie.cluster.api.StrongOutcome;
+import coterie.cluster.api.StrongRequest;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.environment.Event;
+import coterie.cluster.membership.ClockStatus;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.register.Condition;
+import coterie.simulator.check.NamedValues;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;

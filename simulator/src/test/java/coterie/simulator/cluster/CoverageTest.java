@@ -2,8 +2,11 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.Event;
+import coterie.cluster.environment.Event;
 import coterie.ring.golden.ExposingSeed;
+import coterie.simulator.check.CoverageEvent;
+import coterie.simulator.check.Rule;
+import coterie.simulator.run.Simulation;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -2,7 +2,8 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.transport.message.WriteRequest;
+import coterie.cluster.message.WriteRequest;
+import coterie.simulator.check.NamedValues;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;

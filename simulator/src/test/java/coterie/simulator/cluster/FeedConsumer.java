@@ -1,12 +1,13 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.Node;
-import coterie.replication.api.FeedCursor;
-import coterie.replication.api.FeedOutcome;
-import coterie.replication.api.FeedRequest;
+import coterie.cluster.api.FeedCursor;
+import coterie.cluster.api.FeedOutcome;
+import coterie.cluster.api.FeedRequest;
+import coterie.node.Node;
 import coterie.ring.Key;
-import coterie.storage.ChangeFilter;
+import coterie.simulator.check.NamedValues;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.scan.ChangeFilter;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Value;

@@ -2,14 +2,15 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.HintSettings;
+import coterie.cluster.settings.HintSettings;
 import coterie.ring.NodeId;
+import coterie.simulator.check.NamedValues;
 import coterie.simulator.cluster.Scenario.RepairConfig;
-import coterie.storage.PendingRepair;
-import coterie.storage.RecordLookup;
-import coterie.storage.ReplicatedRecord;
-import coterie.storage.Slot;
-import coterie.storage.StoreHint;
+import coterie.storage.row.PendingRepair;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.update.Slot;
+import coterie.storage.update.StoreHint;
 import coterie.storage.version.Siblings;
 import org.junit.jupiter.api.Test;
 

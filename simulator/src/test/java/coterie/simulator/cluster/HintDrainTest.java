@@ -4,16 +4,17 @@ import static coterie.simulator.cluster.FourNodeCluster.KEY;
 import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.Failure;
-import coterie.replication.api.GetRequest;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterVersion;
-import coterie.replication.testkit.VersionPlan;
-import coterie.replication.transport.message.RepairRequest;
-import coterie.replication.transport.message.WriteRequest;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.PutRequest;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.api.WriteOutcome;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.message.RepairRequest;
+import coterie.cluster.message.WriteRequest;
+import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.testkit.VersionPlan;
+import coterie.simulator.check.NamedValues;
 import org.junit.jupiter.api.Test;
 
 /** The upgrade that makes buckets strict, while a write is on one primary and in a hint. */

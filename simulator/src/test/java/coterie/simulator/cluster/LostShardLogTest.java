@@ -4,9 +4,10 @@ import static coterie.simulator.cluster.FourNodeCluster.KEY;
 import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.api.StrongRequest;
-import coterie.replication.membership.metadata.Command;
+import coterie.cluster.api.StrongOutcome;
+import coterie.cluster.api.StrongRequest;
+import coterie.cluster.metadata.Command;
+import coterie.simulator.check.NamedValues;
 import coterie.storage.testkit.SimulatedDisk;
 import java.util.ArrayList;
 import java.util.List;

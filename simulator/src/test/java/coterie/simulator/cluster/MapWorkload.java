@@ -2,15 +2,19 @@ package coterie.simulator.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import coterie.replication.Node;
-import coterie.replication.api.GetRequest;
-import coterie.replication.api.KeyWrite;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.api.WriteOutcome;
+import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.KeyWrite;
+import coterie.cluster.api.PutRequest;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.api.WriteOutcome;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.node.Node;
 import coterie.ring.Key;
+import coterie.simulator.check.Rule;
+import coterie.simulator.run.DiskRollbacks;
+import coterie.simulator.run.DiskWipes;
+import coterie.simulator.run.ResponseChecker;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;

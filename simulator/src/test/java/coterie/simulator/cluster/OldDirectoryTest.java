@@ -2,10 +2,10 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.Event;
-import coterie.replication.transport.message.ConsensusMessage;
-import coterie.replication.transport.message.RollbackMessage.WitnessReply;
-import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
+import coterie.cluster.environment.Event;
+import coterie.cluster.message.ConsensusMessage;
+import coterie.cluster.message.RollbackMessage.WitnessReply;
+import coterie.cluster.message.RollbackMessage.WitnessRequest;
 import coterie.ring.NodeId;
 import coterie.storage.version.Tombstone;
 import java.util.Objects;

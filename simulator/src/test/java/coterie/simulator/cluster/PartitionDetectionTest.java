@@ -2,7 +2,7 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.Event;
+import coterie.cluster.environment.Event;
 import coterie.ring.NodeId;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,13 +1,13 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.BucketProperties.Conflict;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.shard.RepairSettings;
-import coterie.replication.shard.RingSettings;
-import coterie.replication.testkit.VersionPlan;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.BucketProperties.Conflict;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.settings.RepairSettings;
+import coterie.cluster.settings.RingSettings;
+import coterie.cluster.testkit.VersionPlan;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;

@@ -1,6 +1,6 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.BucketProperties.Conflict;
+import coterie.cluster.bucket.BucketProperties.Conflict;
 import coterie.simulator.cluster.PlainWrite.Kind;
 import java.util.ArrayList;
 import java.util.Collections;

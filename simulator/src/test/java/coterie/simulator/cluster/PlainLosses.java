@@ -1,12 +1,12 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Losses;
-import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.status.Losses;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.RecordLookup;
+import coterie.storage.row.RecordLookup;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;

@@ -2,9 +2,9 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.shard.RingSettings;
-import coterie.replication.testkit.ScriptedCluster;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.settings.RingSettings;
+import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Key;
 import coterie.simulator.cluster.PlainDamage.Extent;
 import coterie.simulator.cluster.PlainDamage.Kind;

@@ -1,16 +1,19 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.BucketProperties.Name;
-import coterie.replication.api.Losses;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.membership.ProposalResult;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.membership.metadata.MemberDirectories;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.BucketProperties.Name;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.membership.log.ProposalResult;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.MemberDirectories;
+import coterie.cluster.status.Losses;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.simulator.cluster.PlainOperator.Action;
+import coterie.simulator.run.DiskWipes;
+import coterie.simulator.run.NetworkPartitions;
+import coterie.simulator.run.SimulatedOperator;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

@@ -1,8 +1,8 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.Quorum;
-import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.metadata.ClusterMetadata;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;

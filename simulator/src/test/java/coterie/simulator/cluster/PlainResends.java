@@ -2,9 +2,9 @@ package coterie.simulator.cluster;
 
 import static coterie.simulator.cluster.PlainSender.NO_RESPONSE;
 
-import coterie.replication.api.KeyWrite;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.WriteOutcome;
+import coterie.cluster.api.KeyWrite;
+import coterie.cluster.api.PutRequest;
+import coterie.cluster.api.WriteOutcome;
 import coterie.simulator.cluster.PlainSender.Response;
 import coterie.simulator.cluster.PlainWrite.Kind;
 import coterie.storage.version.Attempt;

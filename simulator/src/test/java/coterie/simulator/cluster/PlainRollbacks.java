@@ -1,6 +1,8 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.membership.metadata.DirectoryId;
+import coterie.cluster.metadata.DirectoryId;
+import coterie.simulator.run.DiskRollbacks;
+import coterie.simulator.run.DiskWipes;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.function.Supplier;

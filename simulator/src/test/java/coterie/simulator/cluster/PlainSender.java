@@ -1,10 +1,10 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.KeyValueStore;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.ReadOutcome;
-import coterie.replication.api.WriteOutcome;
-import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.cluster.api.KeyValueStore;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.api.WriteOutcome;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.metadata.ClusterMetadata;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.simulator.cluster.PlainOracle.Check;

@@ -2,7 +2,7 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.testkit.Seeds;
+import coterie.cluster.testkit.Seeds;
 import coterie.ring.golden.ExposingSeed;
 import coterie.simulator.cluster.PlainClient.Fault;
 import coterie.simulator.cluster.PlainOracle.Check;

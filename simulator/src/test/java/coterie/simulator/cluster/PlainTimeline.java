@@ -1,16 +1,18 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.transport.message.ConsensusMessage;
-import coterie.replication.transport.message.Message;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.message.ConsensusMessage;
+import coterie.cluster.message.Message;
+import coterie.cluster.metadata.ClusterMetadata;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
-import coterie.storage.CommitStep;
-import coterie.storage.Merge;
+import coterie.simulator.check.TraceHash;
+import coterie.simulator.check.TracedScheduler;
+import coterie.storage.update.CommitStep;
+import coterie.storage.update.Merge;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.Quorum;
-import coterie.replication.api.QuorumReceipt;
-import coterie.replication.membership.metadata.ClusterMetadata;
-import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.cluster.api.QuorumReceipt;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;

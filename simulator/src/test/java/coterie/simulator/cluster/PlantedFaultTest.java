@@ -4,6 +4,9 @@ import static coterie.simulator.cluster.Scenario.MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.golden.ExposingSeed;
+import coterie.simulator.check.Rule;
+import coterie.simulator.run.RingChangeFaultTest;
+import coterie.simulator.run.Simulation;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Collectors;

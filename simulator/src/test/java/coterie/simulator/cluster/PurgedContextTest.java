@@ -2,8 +2,8 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.Event;
-import coterie.storage.RecordLookup;
+import coterie.cluster.environment.Event;
+import coterie.storage.row.RecordLookup;
 import coterie.storage.version.CausalContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,9 +3,9 @@ package coterie.simulator.cluster;
 import static coterie.simulator.cluster.FourNodeCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.transport.message.PeerRequest;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.metadata.Command;
 import coterie.storage.ShardMap;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

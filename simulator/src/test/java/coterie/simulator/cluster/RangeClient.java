@@ -2,13 +2,17 @@ package coterie.simulator.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import coterie.replication.api.RangeOutcome;
-import coterie.replication.api.RangeRequest;
-import coterie.replication.api.ReplicaCount;
-import coterie.replication.api.StrongOutcome;
-import coterie.replication.strong.register.StrongHistory;
+import coterie.cluster.api.RangeOutcome;
+import coterie.cluster.api.RangeRequest;
+import coterie.cluster.api.StrongOutcome;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.register.StrongHistory;
 import coterie.ring.Key;
-import coterie.storage.KeyRange;
+import coterie.simulator.check.KeyGuarantees;
+import coterie.simulator.check.Rule;
+import coterie.simulator.run.RequestedQuorum;
+import coterie.simulator.run.ResponseChecker;
+import coterie.storage.scan.KeyRange;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Comparator;

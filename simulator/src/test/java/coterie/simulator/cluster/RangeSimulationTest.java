@@ -2,8 +2,9 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.testkit.Seeds;
+import coterie.cluster.testkit.Seeds;
 import coterie.ring.golden.ExposingSeed;
+import coterie.simulator.run.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

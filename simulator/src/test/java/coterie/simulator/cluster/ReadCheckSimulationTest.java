@@ -2,13 +2,16 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.Freshness;
-import coterie.replication.api.GetRequest;
-import coterie.replication.api.ReadCheckCount;
-import coterie.replication.api.ReadCheckReport;
-import coterie.replication.api.ReadOutcome;
-import coterie.replication.testkit.Seeds;
+import coterie.cluster.api.GetRequest;
+import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.status.Freshness;
+import coterie.cluster.status.ReadCheckCount;
+import coterie.cluster.status.ReadCheckReport;
+import coterie.cluster.testkit.Seeds;
 import coterie.ring.NodeId;
+import coterie.simulator.check.KeyGuarantees;
+import coterie.simulator.check.KeyHistory;
+import coterie.simulator.run.Simulation;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.IdentityHashMap;

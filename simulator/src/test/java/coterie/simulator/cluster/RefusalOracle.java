@@ -1,8 +1,9 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.repair.TombstoneCollector;
+import coterie.replication.purge.TombstoneCollector;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
+import coterie.simulator.check.Rule;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;

@@ -2,11 +2,11 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.ListOutcome;
-import coterie.replication.api.ListRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.shard.HintSettings;
-import coterie.replication.shard.RepairSettings;
+import coterie.cluster.api.ListOutcome;
+import coterie.cluster.api.ListRequest;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.settings.HintSettings;
+import coterie.cluster.settings.RepairSettings;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,8 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.testkit.Seeds;
+import coterie.cluster.testkit.Seeds;
+import coterie.simulator.run.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;

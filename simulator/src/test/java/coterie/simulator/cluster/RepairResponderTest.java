@@ -2,15 +2,15 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.Event;
-import coterie.replication.transport.message.RepairRequest;
+import coterie.cluster.environment.Event;
+import coterie.cluster.message.RepairRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.ExpectedVersion;
-import coterie.storage.Purge;
 import coterie.storage.merkle.LeafSpan;
 import coterie.storage.merkle.VersionDigest;
+import coterie.storage.update.ExpectedVersion;
+import coterie.storage.update.Purge;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,12 +2,12 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.Event;
-import coterie.replication.transport.message.RepairRequest;
+import coterie.cluster.environment.Event;
+import coterie.cluster.message.RepairRequest;
 import coterie.ring.Epoch;
-import coterie.storage.ExpectedVersion;
-import coterie.storage.Purge;
-import coterie.storage.RecordLookup;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.update.ExpectedVersion;
+import coterie.storage.update.Purge;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -2,13 +2,13 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.Lag;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.safety.ClusterSafety;
-import coterie.replication.safety.Finding;
-import coterie.replication.safety.Verdict;
-import coterie.replication.testkit.Seeds;
-import coterie.replication.transport.message.RepairRequest;
+import coterie.cluster.message.RepairRequest;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.status.Lag;
+import coterie.cluster.testkit.Seeds;
+import coterie.node.safety.ClusterSafety;
+import coterie.node.safety.Finding;
+import coterie.node.safety.Verdict;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
 import coterie.ring.Membership;

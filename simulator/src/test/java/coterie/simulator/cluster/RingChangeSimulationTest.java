@@ -2,8 +2,9 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.testkit.Seeds;
+import coterie.cluster.testkit.Seeds;
 import coterie.simulator.consensus.LogProtocol;
+import coterie.simulator.run.Simulation;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

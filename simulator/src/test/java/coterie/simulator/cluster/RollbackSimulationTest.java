@@ -2,8 +2,8 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.Event;
-import coterie.replication.testkit.Seeds;
+import coterie.cluster.environment.Event;
+import coterie.cluster.testkit.Seeds;
 import coterie.ring.Key;
 import coterie.storage.version.Tombstone;
 import java.util.ArrayList;

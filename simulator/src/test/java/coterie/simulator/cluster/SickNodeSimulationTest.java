@@ -2,8 +2,8 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.testkit.Seeds;
-import coterie.replication.transport.message.NodeMessage.HealthMessage;
+import coterie.cluster.message.NodeMessage.HealthMessage;
+import coterie.cluster.testkit.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

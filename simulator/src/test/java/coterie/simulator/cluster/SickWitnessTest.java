@@ -2,13 +2,14 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.Node;
-import coterie.replication.api.Health;
-import coterie.replication.transport.message.Message;
-import coterie.replication.transport.message.NodeMessage.HealthMessage.HealthReport;
-import coterie.replication.transport.message.PeerReply;
-import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.cluster.message.Message;
+import coterie.cluster.message.NodeMessage.HealthMessage.HealthReport;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.RollbackMessage.PositionReport;
+import coterie.cluster.status.Health;
+import coterie.node.Node;
 import coterie.ring.NodeId;
+import coterie.simulator.check.NamedValues;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;

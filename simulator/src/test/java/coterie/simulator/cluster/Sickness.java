@@ -1,6 +1,6 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.Health;
+import coterie.cluster.status.Health;
 import org.jspecify.annotations.Nullable;
 
 /** A reason why a node cannot do its share of a request, in a {@link SicknessMatrix}. */

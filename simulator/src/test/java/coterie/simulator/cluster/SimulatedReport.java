@@ -1,12 +1,12 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.Node;
-import coterie.replication.NodeRepair;
-import coterie.replication.api.Health;
-import coterie.replication.api.LagReport;
-import coterie.replication.api.StrongStatus;
-import coterie.replication.membership.ClockStatus;
-import coterie.replication.safety.MemberSafety;
+import coterie.cluster.membership.ClockStatus;
+import coterie.cluster.status.Health;
+import coterie.cluster.status.LagReport;
+import coterie.cluster.status.StrongStatus;
+import coterie.node.Node;
+import coterie.node.NodeRepair;
+import coterie.node.safety.MemberSafety;
 import coterie.ring.NodeId;
 import coterie.storage.StorageEngine;
 import coterie.storage.testkit.SimulatedShard;

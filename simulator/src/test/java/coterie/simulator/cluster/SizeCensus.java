@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import coterie.storage.ShardTable;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.version.Siblings;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;

@@ -2,7 +2,8 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.shard.Event;
+import coterie.cluster.environment.Event;
+import coterie.simulator.check.NamedValues;
 import coterie.storage.version.Content;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;

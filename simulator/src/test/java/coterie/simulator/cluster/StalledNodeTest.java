@@ -2,10 +2,10 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.ListOutcome;
-import coterie.replication.api.ListRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.shard.Event;
+import coterie.cluster.api.ListOutcome;
+import coterie.cluster.api.ListRequest;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.environment.Event;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

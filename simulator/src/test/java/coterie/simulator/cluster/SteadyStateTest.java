@@ -2,14 +2,14 @@ package coterie.simulator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.api.BucketProperties;
-import coterie.replication.api.ReclaimKind;
-import coterie.replication.membership.metadata.Command;
-import coterie.replication.shard.HintSettings;
-import coterie.replication.shard.RepairSettings;
-import coterie.replication.testkit.VersionPlan;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.settings.HintSettings;
+import coterie.cluster.settings.RepairSettings;
+import coterie.cluster.status.ReclaimKind;
+import coterie.cluster.testkit.VersionPlan;
 import coterie.ring.Key;
-import coterie.storage.ShardTable;
+import coterie.storage.scan.ShardTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

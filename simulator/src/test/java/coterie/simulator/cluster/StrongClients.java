@@ -2,9 +2,9 @@ package coterie.simulator.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import coterie.replication.api.Failure;
-import coterie.replication.api.StrongRequest;
-import coterie.replication.strong.register.StrongHistory;
+import coterie.cluster.api.Failure;
+import coterie.cluster.api.StrongRequest;
+import coterie.cluster.register.StrongHistory;
 import coterie.ring.Key;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  * Clients that read and write strong keys, each with one request at a time. They use the first keys
  * often, so that requests conflict, and the others rarely, so that values must survive failures.
  */
-final class StrongClients {
+public final class StrongClients {
 
     private static final int CLIENTS = 3;
     private static final int KEYS = 12;
@@ -31,7 +31,7 @@ final class StrongClients {
     private final Map<Key, StrongHistory> histories = new TreeMap<>();
     private final List<Key> keys;
 
-    StrongClients(SimulatedCluster cluster, SplittableRandom random) {
+    public StrongClients(SimulatedCluster cluster, SplittableRandom random) {
         this(cluster, random, StrongClients::key);
     }
 
@@ -49,7 +49,7 @@ final class StrongClients {
         return keys;
     }
 
-    void start() {
+    public void start() {
         for (int i = 0; i < CLIENTS; i++) {
             scheduleNextRequest();
         }

@@ -1,10 +1,12 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.testkit.TransactionWorkload;
+import coterie.node.testkit.TransactionWorkload;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.ShardTable;
+import coterie.simulator.run.DiskRollbacks;
+import coterie.simulator.run.DiskWipes;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.table.RegisterRowReader;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.StrongStatus;
-import coterie.replication.membership.metadata.Command;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.status.StrongStatus;
 import coterie.ring.NodeId;
 import java.util.List;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package coterie.simulator.cluster;
 
-import coterie.replication.api.Failure;
-import coterie.replication.strong.transaction.TransactionHistory;
-import coterie.replication.testkit.TransactionWorkload;
+import coterie.cluster.api.Failure;
+import coterie.features.strong.transaction.TransactionHistory;
+import coterie.node.testkit.TransactionWorkload;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

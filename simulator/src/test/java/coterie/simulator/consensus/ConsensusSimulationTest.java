@@ -2,8 +2,8 @@ package coterie.simulator.consensus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.testkit.Seeds;
 import coterie.consensus.member.LogEvent;
-import coterie.replication.testkit.Seeds;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;

@@ -2,7 +2,7 @@ package coterie.simulator.consensus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.testkit.Seeds;
+import coterie.cluster.testkit.Seeds;
 import coterie.ring.property.Property;
 import java.util.List;
 import java.util.function.ToIntFunction;

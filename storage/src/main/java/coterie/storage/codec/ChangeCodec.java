@@ -1,12 +1,12 @@
 package coterie.storage.codec;
 
 import coterie.ring.Key;
-import coterie.storage.ChangeFilter;
-import coterie.storage.ChangePosition;
-import coterie.storage.Stamp;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.row.Stamp;
+import coterie.storage.scan.ChangeFilter;
+import coterie.storage.scan.ChangePosition;
 
 /** Encodes and decodes the types of the change index, for rows, messages and cursors. */
 public final class ChangeCodec {

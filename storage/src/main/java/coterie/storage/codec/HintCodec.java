@@ -1,12 +1,12 @@
 package coterie.storage.codec;
 
 import coterie.ring.Key;
-import coterie.storage.Hint;
-import coterie.storage.StoredRecord;
 import coterie.storage.binary.ChecksumFrame;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.row.Hint;
+import coterie.storage.row.StoredRecord;
 import java.nio.ByteBuffer;
 
 /**

@@ -3,11 +3,11 @@ package coterie.storage.codec;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
-import coterie.storage.LossMarker;
-import coterie.storage.PendingRepair;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.row.LossMarker;
+import coterie.storage.row.PendingRepair;
 import java.nio.ByteBuffer;
 
 /**

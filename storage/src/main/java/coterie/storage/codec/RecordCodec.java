@@ -1,10 +1,10 @@
 package coterie.storage.codec;
 
-import coterie.storage.StoredRecord;
 import coterie.storage.binary.ChecksumFrame;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.row.StoredRecord;
 import coterie.storage.version.Actor;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Siblings;
@@ -65,8 +65,8 @@ public final class RecordCodec {
 
     /**
      * Decodes a record for an update. If its only value is {@linkplain
-     * coterie.storage.Update#replaces replaced}, that value is empty in the result, and cannot be
-     * encoded. The checksum still covers it.
+     * coterie.storage.update.Update#replaces replaced}, that value is empty in the result, and
+     * cannot be encoded. The checksum still covers it.
      */
     public static StoredRecord decode(ByteBuffer buffer, Predicate<Dot> isReplaced)
             throws MalformedException {

@@ -1,6 +1,5 @@
 package coterie.storage.codec;
 
-import coterie.storage.StoredRecord;
 import coterie.storage.binary.ChecksumFrame;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
@@ -9,6 +8,7 @@ import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeSnapshot;
 import coterie.storage.merkle.TreeSnapshot.LeafDigest;
 import coterie.storage.merkle.VersionDigest;
+import coterie.storage.row.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;

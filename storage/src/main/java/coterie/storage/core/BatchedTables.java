@@ -1,7 +1,8 @@
 package coterie.storage.core;
 
-import coterie.storage.KeyRange;
-import coterie.storage.ShardTable;
+import coterie.storage.core.tables.SortedTables;
+import coterie.storage.scan.KeyRange;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.table.RowKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.ShardTable;
+import coterie.storage.scan.ShardTable;
 import java.util.function.BiConsumer;
 
 /**

@@ -2,10 +2,20 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.ring.Partitioner;
-import coterie.storage.ScrubScan;
-import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.core.memtable.LayeredRows;
+import coterie.storage.core.memtable.OverlayStack;
+import coterie.storage.core.memtable.WriteBuffers;
+import coterie.storage.core.tables.ChecksumBlock;
+import coterie.storage.core.tables.CorruptShardException;
+import coterie.storage.core.tables.ReadView;
+import coterie.storage.core.tables.RowRules;
+import coterie.storage.core.tables.SortedTables;
+import coterie.storage.core.tables.Tables;
+import coterie.storage.core.trees.ShardTrees;
+import coterie.storage.scan.ScrubScan;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.table.RowKeys;
 import coterie.storage.table.Rows;
 import java.io.IOException;
@@ -15,7 +25,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the steps of a scrub on the background thread, except for the {@link TreeAudit}. */
+/** Runs the steps of a scrub on the background thread, except for the {@code TreeAudit}. */
 final class RowScrubber {
 
     /**

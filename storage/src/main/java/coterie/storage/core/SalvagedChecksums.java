@@ -1,8 +1,9 @@
 package coterie.storage.core;
 
-import coterie.storage.KeyRange;
-import coterie.storage.ShardTable;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.core.tables.ChecksumBlock;
+import coterie.storage.scan.KeyRange;
+import coterie.storage.scan.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

@@ -1,8 +1,12 @@
 package coterie.storage.core;
 
-import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.core.memtable.ShardSnapshot;
+import coterie.storage.core.tables.ShardState;
+import coterie.storage.core.tables.SortedTables;
+import coterie.storage.core.write.CommitLogReplay;
+import coterie.storage.scan.ShardTable;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

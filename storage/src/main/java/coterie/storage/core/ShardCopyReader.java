@@ -1,8 +1,8 @@
 package coterie.storage.core;
 
-import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.scan.ShardTable;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;

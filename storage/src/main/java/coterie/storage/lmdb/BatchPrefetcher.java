@@ -1,9 +1,13 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.ShardTable;
-import coterie.storage.core.CorruptShardException;
-import coterie.storage.core.SortedTables;
-import coterie.storage.core.UpcomingReads;
+import coterie.storage.core.tables.CorruptShardException;
+import coterie.storage.core.tables.SortedTables;
+import coterie.storage.core.tables.UpcomingReads;
+import coterie.storage.lmdb.page.PageCache;
+import coterie.storage.lmdb.page.PinnedCommit;
+import coterie.storage.lmdb.page.ReadAhead;
+import coterie.storage.lmdb.page.TreeCursor;
+import coterie.storage.scan.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Queue;

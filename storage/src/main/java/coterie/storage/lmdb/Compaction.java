@@ -1,11 +1,12 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.ShardTable;
-import coterie.storage.core.CorruptShardException;
-import coterie.storage.core.DiskSpace;
-import coterie.storage.core.SortedTables;
-import coterie.storage.core.SortedTables.Transaction;
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.DiskSpace;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.core.tables.CorruptShardException;
+import coterie.storage.core.tables.SortedTables;
+import coterie.storage.core.tables.SortedTables.Transaction;
+import coterie.storage.lmdb.file.DurableFile;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.table.RowKeys;
 import java.io.IOException;
 import java.io.UncheckedIOException;

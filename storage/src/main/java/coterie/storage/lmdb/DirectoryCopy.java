@@ -2,7 +2,8 @@ package coterie.storage.lmdb;
 
 import coterie.ring.Partitioner;
 import coterie.storage.core.Salvage;
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.lmdb.file.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.storage.ShardMap;
 import coterie.storage.lmdb.DirectoryRejectedException.Reason;
+import coterie.storage.lmdb.file.DurableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,13 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.ShardTable;
 import coterie.storage.core.Engine;
 import coterie.storage.core.ShardCopy;
-import coterie.storage.core.ShardSnapshot;
-import coterie.storage.core.WritePause;
+import coterie.storage.core.memtable.ShardSnapshot;
+import coterie.storage.core.write.WritePause;
+import coterie.storage.lmdb.page.PinnedCommit;
+import coterie.storage.lmdb.page.SnapshotHold;
+import coterie.storage.lmdb.page.TreeCursor;
+import coterie.storage.scan.ShardTable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;

@@ -1,8 +1,13 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.core.DiskSpace;
 import coterie.storage.core.Engine;
 import coterie.storage.core.Salvage;
+import coterie.storage.core.runtime.DiskSpace;
+import coterie.storage.lmdb.file.DirectorySpace;
+import coterie.storage.lmdb.file.DurableFile;
+import coterie.storage.lmdb.file.OwnerOnly;
+import coterie.storage.lmdb.file.SegmentFile;
+import coterie.storage.lmdb.page.DamagedFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

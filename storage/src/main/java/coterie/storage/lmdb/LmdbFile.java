@@ -1,6 +1,9 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.ShardTable;
+import coterie.storage.lmdb.file.OwnerOnly;
+import coterie.storage.lmdb.file.StorageErrors;
+import coterie.storage.lmdb.page.DataFile;
+import coterie.storage.scan.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

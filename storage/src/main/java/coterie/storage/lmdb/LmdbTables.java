@@ -1,15 +1,25 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.ShardTable;
-import coterie.storage.core.BackupHold;
-import coterie.storage.core.ClosedStoreException;
-import coterie.storage.core.CorruptShardException;
-import coterie.storage.core.SortedTables;
-import coterie.storage.core.SortedTables.Reader;
-import coterie.storage.core.SortedTables.Transaction;
-import coterie.storage.core.StorageSettings;
-import coterie.storage.core.TableUsage;
-import coterie.storage.core.UpcomingReads;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.core.tables.BackupHold;
+import coterie.storage.core.tables.ClosedStoreException;
+import coterie.storage.core.tables.CorruptShardException;
+import coterie.storage.core.tables.SortedTables;
+import coterie.storage.core.tables.SortedTables.Reader;
+import coterie.storage.core.tables.SortedTables.Transaction;
+import coterie.storage.core.tables.TableUsage;
+import coterie.storage.core.tables.UpcomingReads;
+import coterie.storage.lmdb.file.StorageErrors;
+import coterie.storage.lmdb.page.DataFile;
+import coterie.storage.lmdb.page.PageCache;
+import coterie.storage.lmdb.page.PageValidator;
+import coterie.storage.lmdb.page.PinnedCommit;
+import coterie.storage.lmdb.page.ResidentPages;
+import coterie.storage.lmdb.page.SnapshotHold;
+import coterie.storage.lmdb.page.TreeCursor;
+import coterie.storage.lmdb.page.WritePages;
+import coterie.storage.lmdb.page.WriteValidator;
+import coterie.storage.scan.ShardTable;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
@@ -36,9 +46,9 @@ import org.lmdbjava.Txn;
  * durable when {@link #commit} returns. Only one thread commits. Readers do not call LMDB, but
  * share the last {@link PinnedCommit}.
  */
-final class LmdbTables implements SortedTables {
+public final class LmdbTables implements SortedTables {
 
-    static final String FILE_NAME = "data.mdb";
+    public static final String FILE_NAME = "data.mdb";
 
     private static final System.Logger LOG = System.getLogger(LmdbTables.class.getName());
 
@@ -117,7 +127,7 @@ final class LmdbTables implements SortedTables {
      *
      * @throws IOException if LMDB cannot open its files
      */
-    static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
+    public static LmdbTables open(Path directory, StorageSettings settings) throws IOException {
 
         return new LmdbTables(LmdbFile.open(directory, settings.initialMapBytes(), MAX_READERS));
     }
@@ -245,7 +255,7 @@ final class LmdbTables implements SortedTables {
      * The view for a {@link DirectorySnapshot}. {@link #withAllViewsLocked} locks it first, so
      * other readers are not blocked while that method waits for a snapshot.
      */
-    LmdbView snapshotView() {
+    public LmdbView snapshotView() {
         return views.getLast();
     }
 
@@ -469,7 +479,7 @@ final class LmdbTables implements SortedTables {
     }
 
     /** Resizes the memory map once all readers have finished. The caller must have no view open. */
-    void growMap(long bytes) {
+    public void growMap(long bytes) {
         withAllViewsLocked(() -> {
             var _ = file.data().read(0, PageValidator.META_PAGES * file.pageBytes());
             try {

@@ -1,8 +1,12 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.ShardTable;
-import coterie.storage.core.SortedTables;
-import coterie.storage.core.UpcomingReads;
+import coterie.storage.core.tables.SortedTables;
+import coterie.storage.core.tables.UpcomingReads;
+import coterie.storage.lmdb.page.PageCache;
+import coterie.storage.lmdb.page.PinnedCommit;
+import coterie.storage.lmdb.page.ReadAhead;
+import coterie.storage.lmdb.page.TreeCursor;
+import coterie.storage.scan.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.locks.ReentrantLock;
@@ -14,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * pages while it is closed. Its lock excludes readers while the map grows or the environment
  * closes. Each view has one regular user, so the lock is normally uncontended.
  */
-final class LmdbView implements SortedTables.View, TreeCursor.Residency {
+public final class LmdbView implements SortedTables.View, TreeCursor.Residency {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Supplier<PinnedCommit> lastCommit;
@@ -64,7 +68,7 @@ final class LmdbView implements SortedTables.View, TreeCursor.Residency {
     }
 
     /** The commit that this open view shows. */
-    PinnedCommit commit() {
+    public PinnedCommit commit() {
         return Objects.requireNonNull(commit);
     }
 

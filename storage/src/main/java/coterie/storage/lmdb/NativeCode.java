@@ -2,6 +2,9 @@ package coterie.storage.lmdb;
 
 import com.github.luben.zstd.util.Native;
 import com.github.luben.zstd.util.ZstdVersion;
+import coterie.storage.lmdb.file.DirectorySpace;
+import coterie.storage.lmdb.file.StorageErrors;
+import coterie.storage.lmdb.page.MappedMemory;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.lmdb.page.MappedMemory;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.ValueLayout;
 

@@ -2,7 +2,7 @@ package coterie.storage.lmdb;
 
 import coterie.storage.Mailbox;
 import coterie.storage.StorageStatistics.SlowReads;
-import coterie.storage.core.WouldBlockException;
+import coterie.storage.core.tables.WouldBlockException;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;

@@ -1,9 +1,13 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.ShardTable;
-import coterie.storage.core.SortedTables;
-import coterie.storage.core.UpcomingReads;
-import coterie.storage.core.WouldBlockException;
+import coterie.storage.core.tables.SortedTables;
+import coterie.storage.core.tables.UpcomingReads;
+import coterie.storage.core.tables.WouldBlockException;
+import coterie.storage.lmdb.page.MappedMemory;
+import coterie.storage.lmdb.page.PinnedCommit;
+import coterie.storage.lmdb.page.ResidentPages;
+import coterie.storage.lmdb.page.TreeCursor;
+import coterie.storage.scan.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
@@ -15,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The event loop's view of the tables, which throws a {@link WouldBlockException} instead of
  * waiting for the disk.
  */
-final class ResidentView implements SortedTables.View {
+public final class ResidentView implements SortedTables.View {
 
     /**
      * The event loop holds this lock while the view is open. Other threads hold it only to replace
@@ -94,7 +98,7 @@ final class ResidentView implements SortedTables.View {
      * must use the blocking view.
      */
     @SuppressWarnings("LockNotBeforeTry") // close() unlocks
-    boolean tryOpen() {
+    public boolean tryOpen() {
         lock.lock();
         if (commit != null) {
             residentPages.setTime(System.nanoTime());

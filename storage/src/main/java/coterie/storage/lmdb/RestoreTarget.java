@@ -3,6 +3,8 @@ package coterie.storage.lmdb;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import coterie.storage.lmdb.file.DurableFile;
+import coterie.storage.lmdb.file.OwnerOnly;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

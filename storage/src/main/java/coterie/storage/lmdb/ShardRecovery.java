@@ -1,8 +1,11 @@
 package coterie.storage.lmdb;
 
 import coterie.storage.ShardCorruption;
-import coterie.storage.core.CorruptShardException;
 import coterie.storage.core.Salvage;
+import coterie.storage.core.tables.CorruptShardException;
+import coterie.storage.lmdb.file.MarkFile;
+import coterie.storage.lmdb.file.SegmentFile;
+import coterie.storage.lmdb.file.StorageErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

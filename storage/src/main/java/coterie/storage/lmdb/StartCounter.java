@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.lmdb.page.MappedMemory;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;

@@ -1,8 +1,11 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.ShardTable;
-import coterie.storage.core.CorruptShardException;
+import coterie.storage.core.tables.CorruptShardException;
+import coterie.storage.lmdb.file.MarkFile;
+import coterie.storage.lmdb.page.DamagedFile;
+import coterie.storage.lmdb.page.PageValidator;
 import coterie.storage.log.LogMark;
+import coterie.storage.scan.ShardTable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.lmdb.page.MappedMemory;
 import coterie.storage.table.RowKeys;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -11,7 +12,7 @@ import org.lmdbjava.BufferProxy;
 /**
  * Passes direct buffers to and from LMDB. The proxy of lmdbjava takes a transaction's buffers from
  * the pool of the thread that opens it, and adds them to the unbounded pool of the thread that
- * closes it. That leaks them whenever a reader is the last user of a {@link PinnedCommit}.
+ * closes it. That leaks them whenever a reader is the last user of a {@code PinnedCommit}.
  */
 final class UnpooledBuffers extends BufferProxy<ByteBuffer> {
 

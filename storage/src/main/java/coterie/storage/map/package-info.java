@@ -16,12 +16,12 @@
  * the entry's revision, which a merge prefers. Only primaries coordinate updates of maps, because
  * the purge proof cannot tell when the actor of a fallback's hint has ended.
  *
- * <p>Once a map has 10,000 entries for request ids, an actor appends further ids to an
- * {@code IdBlock} of up to 64. It stops extending a block that has been idle for 5 minutes, so a
- * block that is listed for folding is final. A retry at another replica can put an id into two
- * blocks. A read counts it once, and a fold leaves it to the entry that stays. The first primary
- * must know that entry, so a replica does not report a block that shares an id with an entry that
- * arrived after the listing.
+ * <p>Once a map has 10,000 entries for request ids, an actor appends further ids to an {@code
+ * IdBlock} of up to 64. It stops extending a block that has been idle for 5 minutes, so a block
+ * that is listed for folding is final. A retry at another replica can put an id into two blocks. A
+ * read counts it once, and a fold leaves it to the entry that stays. The first primary must know
+ * that entry, so a replica does not report a block that shares an id with an entry that arrived
+ * after the listing.
  */
 @NullMarked
 package coterie.storage.map;

@@ -2,11 +2,11 @@ package coterie.storage.table;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.ExpiryScan;
-import coterie.storage.ShardTable;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.scan.ExpiryScan;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.version.Value;
 import java.nio.ByteBuffer;
 

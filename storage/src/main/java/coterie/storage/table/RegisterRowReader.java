@@ -2,11 +2,11 @@ package coterie.storage.table;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.RegisterRow;
-import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.RegisterRowCodec;
+import coterie.storage.row.RegisterRow;
+import coterie.storage.scan.ShardTable;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

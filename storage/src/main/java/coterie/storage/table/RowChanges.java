@@ -1,8 +1,8 @@
 package coterie.storage.table;
 
 import coterie.ring.NodeId;
-import coterie.storage.ShardTable;
 import coterie.storage.merkle.RecordChange;
+import coterie.storage.scan.ShardTable;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;

@@ -2,11 +2,11 @@ package coterie.storage.table;
 
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
-import coterie.storage.PendingRepair;
-import coterie.storage.Slot;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
+import coterie.storage.row.PendingRepair;
+import coterie.storage.update.Slot;
 import java.nio.ByteBuffer;
 
 /** Builds the keys of table rows. */

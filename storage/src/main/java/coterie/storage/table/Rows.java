@@ -1,7 +1,7 @@
 package coterie.storage.table;
 
-import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.scan.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

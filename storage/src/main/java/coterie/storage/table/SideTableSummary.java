@@ -2,13 +2,13 @@ package coterie.storage.table;
 
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
-import coterie.storage.PendingRepair;
-import coterie.storage.ShardTable;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.PendingRepairCodec;
+import coterie.storage.row.PendingRepair;
+import coterie.storage.scan.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package coterie.storage.table;
 
-import coterie.storage.Change;
+import coterie.storage.update.Change;
 
 /**
  * The planned change to one slot, and the action that applies it. Nothing changes until the action

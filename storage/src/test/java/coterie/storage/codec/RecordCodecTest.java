@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.StoredRecord;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.row.StoredRecord;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import java.io.IOException;

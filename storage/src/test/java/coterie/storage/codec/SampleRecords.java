@@ -1,7 +1,7 @@
 package coterie.storage.codec;
 
 import coterie.ring.property.Gen;
-import coterie.storage.StoredRecord;
+import coterie.storage.row.StoredRecord;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;

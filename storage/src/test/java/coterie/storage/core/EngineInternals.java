@@ -1,9 +1,20 @@
 package coterie.storage.core;
 
 import coterie.ring.await.Await;
-import coterie.storage.ShardTable;
+import coterie.storage.core.memtable.UpdateQueue;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.core.tables.RowChecksums;
+import coterie.storage.core.tables.RowRules;
+import coterie.storage.core.tables.ShardState;
+import coterie.storage.core.tables.SortedTables;
+import coterie.storage.core.tables.Tables;
+import coterie.storage.core.write.CommitLogReplay;
+import coterie.storage.core.write.DiskSpaceGuard;
+import coterie.storage.core.write.FlushTrigger;
+import coterie.storage.core.write.Flusher;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.LogTail;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;

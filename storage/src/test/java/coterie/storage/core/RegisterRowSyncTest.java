@@ -8,12 +8,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
 import coterie.storage.RegisterRowProbe;
 import coterie.storage.RegisterRowProbe.RecordingRowListener;
-import coterie.storage.UpdateOutcome;
+import coterie.storage.core.runtime.Durability;
+import coterie.storage.update.CoordinatedWrite;
+import coterie.storage.update.UpdateOutcome;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,7 @@ package coterie.storage.core;
 
 import coterie.storage.EngineHarness;
 import coterie.storage.RegisterRowContract;
+import coterie.storage.core.runtime.Durability;
 
 /**
  * Runs {@link RegisterRowContract} with async durability. Even in that mode, acknowledged register

@@ -7,10 +7,13 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.EngineHarness;
-import coterie.storage.ShardTable;
 import coterie.storage.StorageEngine;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.core.runtime.Durability;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.core.write.DiskSpaceGuard;
+import coterie.storage.scan.ShardTable;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.testkit.SimulatedShard;
 import coterie.storage.testkit.SimulatedShard.ShardEnvironment;
@@ -26,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Runs a shard in virtual time. Tasks run only when the test steps the simulation, and a sync takes
  * 1 ms.
  */
-final class SimulatedHarness implements EngineHarness {
+public final class SimulatedHarness implements EngineHarness {
 
     static final long SYNC_NANOS = 1_000_000;
 
@@ -47,11 +50,11 @@ final class SimulatedHarness implements EngineHarness {
     private long nanosPerClockRead;
     private long extraNanos;
 
-    SimulatedHarness(Bounds bounds) {
+    public SimulatedHarness(Bounds bounds) {
         this(bounds, Durability.SYNC);
     }
 
-    SimulatedHarness(Bounds bounds, Durability durability) {
+    public SimulatedHarness(Bounds bounds, Durability durability) {
         this(bounds, durability, 16 << 20, 42);
     }
 
@@ -60,7 +63,7 @@ final class SimulatedHarness implements EngineHarness {
      *
      * @param memtableBytes the size limit of the memtable
      */
-    SimulatedHarness(Bounds bounds, Durability durability, long memtableBytes, long seed) {
+    public SimulatedHarness(Bounds bounds, Durability durability, long memtableBytes, long seed) {
         this.random = new SplittableRandom(seed);
         this.memtableBytes = memtableBytes;
         this.bounds = bounds;
@@ -92,25 +95,25 @@ final class SimulatedHarness implements EngineHarness {
                         random));
     }
 
-    SimulatedDisk disk() {
+    public SimulatedDisk disk() {
         return disk;
     }
 
     /** Makes work within a task take time, as on a disk with slow reads. */
-    void setNanosPerClockRead(long nanos) {
+    public void setNanosPerClockRead(long nanos) {
         nanosPerClockRead = nanos;
     }
 
-    void requestFlush() {
+    public void requestFlush() {
         shard.requestFlush();
     }
 
-    long nanos() {
+    public long nanos() {
         return time.nanos();
     }
 
     /** Runs the next task, advancing the clock if necessary. Returns false if no task is left. */
-    boolean step() {
+    public boolean step() {
         onMailbox = true;
         try {
             if (posted.isEmpty()) {
@@ -154,14 +157,14 @@ final class SimulatedHarness implements EngineHarness {
     }
 
     /** Closes the engine cleanly. */
-    void shutDown() {
+    public void shutDown() {
         boolean[] closed = new boolean[1];
         shard.engine().close(() -> closed[0] = true);
         runUntil(() -> closed[0]);
     }
 
     /** Reopens the engine after {@link #shutDown}. */
-    void start() {
+    public void start() {
         shard = open();
     }
 

@@ -4,13 +4,14 @@ import static coterie.storage.EngineHarness.PARTITIONER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
-import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
-import coterie.storage.ShardTable;
+import coterie.storage.core.runtime.StorageSettings;
 import coterie.storage.log.LogMark;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeShape;
+import coterie.storage.scan.ShardTable;
+import coterie.storage.update.CoordinatedWrite;
 import coterie.storage.version.Tombstone;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -3,6 +3,9 @@ package coterie.storage.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.await.Await;
+import coterie.storage.core.memtable.WriteBuffers;
+import coterie.storage.core.tables.KeyedHash;
+import coterie.storage.core.tables.WouldBlockException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,9 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.lmdb.page.MappedMemory;
+import coterie.storage.lmdb.page.PageCache;
+import coterie.storage.lmdb.page.PinnedCommit;
+import coterie.storage.lmdb.page.ResidentPages;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -18,7 +22,7 @@ final class ColdDisk extends PageCache {
     }
 
     @Override
-    synchronized boolean contains(long address, int bytes) {
+    public synchronized boolean contains(long address, int bytes) {
         for (long page = address; page < address + bytes; page += MappedMemory.PAGE_BYTES) {
             if (requestedAt.getOrDefault(page, waits) == waits) {
                 return false;
@@ -28,7 +32,7 @@ final class ColdDisk extends PageCache {
     }
 
     @Override
-    synchronized void request(long address, int bytes) {
+    public synchronized void request(long address, int bytes) {
         for (long page = address; page < address + bytes; page += MappedMemory.PAGE_BYTES) {
             if (requestedAt.putIfAbsent(page, waits) == null) {
                 maxInFlight = Math.max(maxInFlight, ++inFlight);
@@ -37,7 +41,7 @@ final class ColdDisk extends PageCache {
     }
 
     @Override
-    synchronized void load(PinnedCommit commit, long address, int bytes) {
+    public synchronized void load(PinnedCommit commit, long address, int bytes) {
         if (!contains(address, bytes)) {
             request(address, bytes);
             waits++;

@@ -1,10 +1,10 @@
 package coterie.storage.lmdb;
 
 import coterie.ring.Key;
-import coterie.storage.Change;
-import coterie.storage.UpdateListener;
-import coterie.storage.UpdateOutcome;
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.update.Change;
+import coterie.storage.update.UpdateListener;
+import coterie.storage.update.UpdateOutcome;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import java.io.BufferedReader;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import coterie.storage.ShardTable;
-import coterie.storage.core.DiskSpace;
-import coterie.storage.core.SortedTables.Cursor;
-import coterie.storage.core.SortedTables.Reader;
-import coterie.storage.core.SortedTables.Transaction;
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.DiskSpace;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.core.tables.SortedTables.Cursor;
+import coterie.storage.core.tables.SortedTables.Reader;
+import coterie.storage.core.tables.SortedTables.Transaction;
+import coterie.storage.scan.ShardTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -2,8 +2,8 @@ package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.storage.core.SortedTables.Reader;
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.core.tables.SortedTables.Reader;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;

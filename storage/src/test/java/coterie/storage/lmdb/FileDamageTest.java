@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.PartitionId;
-import coterie.storage.PendingRepair;
 import coterie.storage.ShardMap;
 import coterie.storage.core.Engine;
 import coterie.storage.core.Salvage;
+import coterie.storage.row.PendingRepair;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

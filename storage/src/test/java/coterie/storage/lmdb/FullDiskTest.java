@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import coterie.ring.await.Await;
-import coterie.storage.Update;
-import coterie.storage.UpdateOutcome;
-import coterie.storage.UpdateOutcome.Cause;
 import coterie.storage.core.EngineInternals;
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.lmdb.file.DirectorySpace;
+import coterie.storage.lmdb.file.StorageErrors;
+import coterie.storage.update.Update;
+import coterie.storage.update.UpdateOutcome;
+import coterie.storage.update.UpdateOutcome.Cause;
 import coterie.storage.version.Content;
 import java.io.IOException;
 import java.nio.file.Files;

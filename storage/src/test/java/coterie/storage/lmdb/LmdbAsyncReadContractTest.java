@@ -2,7 +2,7 @@ package coterie.storage.lmdb;
 
 import coterie.storage.EngineHarness;
 import coterie.storage.StorageReadContract;
-import coterie.storage.core.Durability;
+import coterie.storage.core.runtime.Durability;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.io.TempDir;

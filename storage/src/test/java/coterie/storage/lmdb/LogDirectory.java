@@ -1,5 +1,6 @@
 package coterie.storage.lmdb;
 
+import coterie.storage.lmdb.file.SegmentFile;
 import coterie.storage.log.SegmentStore;
 import java.nio.file.Path;
 

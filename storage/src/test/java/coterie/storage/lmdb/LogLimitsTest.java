@@ -3,10 +3,10 @@ package coterie.storage.lmdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.await.Await;
-import coterie.storage.RecordLookup;
-import coterie.storage.UpdateOutcome;
 import coterie.storage.core.EngineInternals;
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.update.UpdateOutcome;
 import coterie.storage.version.Content;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -2,7 +2,7 @@ package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.StorageSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

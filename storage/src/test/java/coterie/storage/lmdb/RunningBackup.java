@@ -3,7 +3,7 @@ package coterie.storage.lmdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.await.Await;
-import coterie.storage.UpdateOutcome;
+import coterie.storage.update.UpdateOutcome;
 import coterie.storage.version.Content;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,7 @@
 package coterie.storage.lmdb;
 
-import coterie.storage.core.DiskSpace;
+import coterie.storage.core.runtime.DiskSpace;
+import coterie.storage.lmdb.file.StorageErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,11 +3,11 @@ package coterie.storage.lmdb;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.PartitionId;
-import coterie.storage.UpdateOutcome;
 import coterie.storage.core.EngineInternals;
-import coterie.storage.core.StorageSettings;
+import coterie.storage.core.runtime.StorageSettings;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
+import coterie.storage.update.UpdateOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.NodeId;
 import coterie.storage.HintBacklog;
-import coterie.storage.ShardTable;
 import coterie.storage.binary.MalformedException;
+import coterie.storage.scan.ShardTable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.TreeMap;

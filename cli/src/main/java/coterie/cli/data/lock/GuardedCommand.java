@@ -2,7 +2,7 @@ package coterie.cli.data.lock;
 
 import coterie.cli.api.RequestException;
 import coterie.cli.command.ExitStatus;
-import coterie.replication.transport.ElapsedTime;
+import coterie.cluster.transport.ElapsedTime;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -8,7 +8,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.PartitionableCluster;
-import coterie.replication.transport.TestCertificateAuthority;
+import coterie.cluster.transport.TestCertificateAuthority;
 import io.netty.pkitesting.X509Bundle;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -47,8 +47,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs {@code clients/scenarios.txt} with all clients at once. The Python and TypeScript clients
- * are installed from their packages, outside the checkout. The Python client runs on each
- * program in the colon-separated list {@code TEST_PYTHONS}, if that is set.
+ * are installed from their packages, outside the checkout. The Python client runs on each program
+ * in the colon-separated list {@code TEST_PYTHONS}, if that is set.
  */
 @Tag("ci")
 class ClientScenariosTest {
@@ -493,7 +493,7 @@ class ClientScenariosTest {
         return CODE_BLOCK
                 .matcher(Files.readString(ROOT.resolve(page)))
                 .results()
-                .filter(block -> !block.group(2).contains("public static void main"))
+                .filter(block -> !block.group(2).contains("void main("))
                 .collect(
                         Collectors.toMap(
                                 block -> block.group(1), block -> block.group(2), String::concat));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;
 import coterie.ring.await.Await;
-import coterie.server.LocalCluster;
+import coterie.server.local.LocalCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

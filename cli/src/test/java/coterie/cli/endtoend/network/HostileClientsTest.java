@@ -10,7 +10,7 @@ import coterie.cli.endtoend.network.HostileClients.Behavior;
 import coterie.cli.monitor.MetricsScrape;
 import coterie.cli.testkit.NodeUnderTest;
 import coterie.cli.testkit.PartitionableCluster;
-import coterie.replication.transport.TestCertificateAuthority;
+import coterie.cluster.transport.TestCertificateAuthority;
 import coterie.ring.ports.TestPorts;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;

@@ -15,7 +15,7 @@ import coterie.cli.testkit.Resends;
 import coterie.cli.testkit.TestTables;
 import coterie.cli.testkit.VerifyLoad;
 import coterie.client.Coterie;
-import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.verify.Canary;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,0 +1,12 @@
+/**
+ * The cluster metadata (members, ring, addresses, disks and bucket properties), and the commands
+ * that change it.
+ *
+ * <p>Start with {@link coterie.cluster.metadata.ClusterMetadata}, then {@link
+ * coterie.cluster.metadata.Command}. The package has only values and pure functions, and is
+ * independent of the consensus protocol.
+ */
+@NullMarked
+package coterie.cluster.metadata;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,23 @@
+package coterie.cluster.register;
+
+import coterie.storage.version.Content;
+import coterie.storage.version.Value;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction's provisional write to a key. It blocks all other writes, and the transaction
+ * record decides whether it takes effect.
+ *
+ * @param id the transaction id
+ * @param attempt the attempt that placed the intent, which is also the version of all that
+ *     attempt's writes
+ * @param newValue the key's new value, or null if the key is only checked
+ */
+public record Intent(String id, Version attempt, @Nullable Value newValue) {
+
+    Intent withoutValue() {
+        return newValue instanceof Content
+                ? new Intent(id, attempt, RegisterState.OMITTED_VALUE)
+                : this;
+    }
+}

@@ -1,0 +1,133 @@
+package coterie.http.keys.body;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import coterie.cluster.api.KeyWrite;
+import coterie.cluster.register.RequestId;
+import coterie.cluster.transport.PeerSettings;
+import coterie.http.edge.BodyReader;
+import coterie.http.protocol.Json;
+import coterie.http.protocol.RequestRejectedException;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Parses all values of a key, which a restore or an import stores at once. */
+public final class RestoreBody {
+
+    private static final List<String> FIELDS =
+            List.of("contentType", "base64", "map", "delete", "expiresAt");
+
+    private static final JsonFactory FACTORY =
+            Json.FACTORY
+                    .rebuild()
+                    .streamReadConstraints(
+                            StreamReadConstraints.builder()
+                                    .maxStringLength(Integer.MAX_VALUE)
+                                    .build())
+                    .build();
+
+    /** The space in a message for a value's dot, times and lengths. */
+    private static final int VALUE_OVERHEAD_BYTES = 40;
+
+    /** The space in a message for the key and the context. */
+    private static final int RECORD_OVERHEAD_BYTES = 32 << 10;
+
+    private final List<Value> values = new ArrayList<>();
+    private final int maxBytes;
+    private long bytes;
+    private boolean hasMap;
+    private long mapExpiresAtMillis = Value.NEVER;
+
+    private RestoreBody(int maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    /** The size of the largest record that nodes can send to each other. */
+    static int maxRecordBytes(int maxValueBytes) {
+        return PeerSettings.Limits.forMaxValueBytes(maxValueBytes).frameBytes()
+                - RECORD_OVERHEAD_BYTES;
+    }
+
+    /** Allows for Base64. */
+    public static int maxBodyBytes(int maxValueBytes) {
+        return (int) Math.min(1 << 30, 2L * maxRecordBytes(maxValueBytes));
+    }
+
+    /**
+     * @throws RequestRejectedException naming what is wrong
+     */
+    public static KeyWrite parse(byte[] json, int maxValueBytes) {
+        RestoreBody body = new RestoreBody(maxRecordBytes(maxValueBytes));
+        try (JsonParser parser = FACTORY.createParser(json)) {
+            boolean isArray = parser.nextToken() == JsonToken.START_ARRAY;
+            for (int index = 0; isArray && parser.nextToken() != JsonToken.END_ARRAY; index++) {
+                body.read(KeyEntry.read("value " + index, FIELDS, parser, json));
+            }
+            if (body.values.isEmpty() || parser.nextToken() != null) {
+                throw RequestRejectedException.badRequest(
+                        "the body must be one JSON array with at least one value");
+            }
+        } catch (IOException e) {
+            throw Json.notJson(e);
+        }
+        return new KeyWrite.Restore(body.values, body.mapExpiresAtMillis);
+    }
+
+    private void read(KeyEntry entry) throws IOException {
+        if (Stream.of("base64", "map", "delete")
+                        .filter(name -> entry.optional(name) != null)
+                        .count()
+                != 1) {
+            throw entry.invalid("must have exactly one of base64, map and delete");
+        }
+        long expiresAtMillis = entry.expiry().expiresAtMillis();
+        if (entry.optional("delete") != null) {
+            add(Tombstone.TOMBSTONE);
+        } else if (entry.optional("base64") != null) {
+            String type = ContentReader.requireStorableType(entry.required("contentType"));
+            add(new Content(type, decode(entry, "base64"), expiresAtMillis).compressed());
+        } else if (hasMap) {
+            throw entry.invalid("is a second map, but a key has at most one");
+        } else {
+            hasMap = true;
+            mapExpiresAtMillis = expiresAtMillis;
+            byte[] map = decode(entry, "map");
+            String id =
+                    Long.toUnsignedString(
+                            RequestId.hash("restore", map).getLong(), Character.MAX_RADIX);
+            MapUpdateBody.parseMap(map, id).forEach(field -> add(field.toContent()));
+        }
+    }
+
+    private static byte[] decode(KeyEntry entry, String field) {
+        try {
+            return Base64.getDecoder().decode(entry.required(field));
+        } catch (IllegalArgumentException _) {
+            throw entry.invalid(field, entry.required(field), "Base64");
+        }
+    }
+
+    private void add(Value value) {
+        values.add(value);
+        bytes +=
+                VALUE_OVERHEAD_BYTES
+                        + value.sizeBytes()
+                        + (value instanceof Content content
+                                ? content.contentType().getBytes(UTF_8).length
+                                : 0);
+        if (bytes > maxBytes) {
+            throw new RequestRejectedException(
+                    BodyReader.tooLarge("the key's record", "record", maxBytes));
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package coterie.node;
+
+import coterie.cluster.environment.PeerListener;
+import coterie.cluster.message.ConsensusMessage;
+import coterie.cluster.message.Gossip;
+import coterie.cluster.message.LeaseGrant;
+import coterie.cluster.message.Message;
+import coterie.cluster.message.NodeMessage.ClockMessage;
+import coterie.cluster.message.NodeMessage.HealthMessage;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.message.RingReport;
+import coterie.cluster.message.RollbackMessage.PositionReport;
+import coterie.cluster.message.RollbackMessage.WitnessReply;
+import coterie.cluster.message.RollbackMessage.WitnessRequest;
+import coterie.replication.rollback.RollbackGuard;
+import coterie.ring.NodeId;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes messages and connection events from peers to the shard or node-wide component that handles
+ * them.
+ */
+record PeerMessageRouter(
+        Shards shards,
+        Reachability reachability,
+        HealthMonitor health,
+        MetadataControl control,
+        @Nullable RollbackGuard rollbackGuard)
+        implements PeerListener {
+
+    @Override
+    public void onMessage(NodeId from, Message message) {
+        switch (message) {
+            case PeerRequest<?> request -> {
+                Shard shard = shards.of(request);
+                shard.post(() -> shard.receive(from, request));
+            }
+            case Gossip gossip -> shards.first().post(() -> reachability.onMessage(from, gossip));
+            case HealthMessage report -> shards.first().post(() -> health.onMessage(from, report));
+            case ConsensusMessage consensus -> {
+                if (rollbackGuard == null
+                        || rollbackGuard.isCheckComplete()
+                        || !consensus.message().isVoteRequest()) {
+                    control.postToLog(component -> component.onMessage(from, consensus.message()));
+                }
+            }
+            case RingReport report ->
+                    control.postToRing(component -> component.onMessage(from, report));
+            case LeaseGrant grant ->
+                    control.postToRing(component -> component.onMessage(from, grant));
+            case ClockMessage clock ->
+                    control.postToRing(component -> component.onMessage(from, clock));
+            case WitnessRequest request ->
+                    shards.postToComponent(
+                            rollbackGuard, component -> component.onMessage(from, request));
+            case PositionReport report ->
+                    shards.postToComponent(
+                            rollbackGuard, component -> component.onMessage(from, report));
+            case WitnessReply reply ->
+                    shards.postToComponent(
+                            rollbackGuard, component -> component.onMessage(from, reply));
+            case PeerReply reply -> {
+                if (reply instanceof PeerReply.Stored stored && stored.position() != null) {
+                    onMessage(from, stored.position());
+                }
+                int shardIndex = (int) reply.id() & ((1 << Message.SHARD_BITS) - 1);
+                if (shardIndex < shards.size()) {
+                    Shard shard = shards.get(shardIndex);
+                    shard.post(() -> shard.receive(from, reply));
+                }
+            }
+        }
+    }
+
+    @Override
+    public void onConnected(NodeId peer) {
+        shards.postToAll(shard -> shard.onConnected(peer));
+        shards.first().post(() -> reachability.onConnected(peer));
+        shards.first().post(() -> health.onConnected(peer));
+        shards.postToComponent(rollbackGuard, component -> component.onConnected(peer));
+        control.postToLog(component -> component.onConnected(peer));
+        control.postToRing(component -> component.onConnected(peer));
+    }
+
+    @Override
+    public void onDisconnected(NodeId peer) {
+        shards.postToAll(shard -> shard.onDisconnected(peer));
+        shards.first().post(() -> reachability.onDisconnected(peer));
+        shards.first().post(() -> health.onDisconnected(peer));
+        shards.postToComponent(rollbackGuard, component -> component.onDisconnected(peer));
+        control.postToLog(component -> component.onDisconnected(peer));
+    }
+
+    /** Does nothing, because {@code RemovalGuard} handles it. */
+    @Override
+    public void onRejectedAsFormerMember(NodeId peer, String detail) {}
+}

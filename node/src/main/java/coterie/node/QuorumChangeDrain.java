@@ -1,0 +1,116 @@
+package coterie.node;
+
+import coterie.cluster.membership.log.MetadataLog;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.shard.ShardContext;
+import coterie.consensus.LogSlot;
+import coterie.replication.repair.ReplicaCountRaiser.Goal;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the shards when no further write of a bucket's earlier settings can arrive: every member
+ * has completed the requests that used them, and after that has delivered its hints. Replicas
+ * cannot tell such writes from those that ask for a lower N. Runs on the first shard's mailbox.
+ */
+final class QuorumChangeDrain {
+
+    private static final long TIMEOUT_NANOS = 3_000_000_000L;
+    private static final long POLL_NANOS = 500_000_000L;
+
+    private final Shards shards;
+    private final ShardContext shard;
+    private final @Nullable MetadataLog log;
+    private final Map<String, Goal> draining = new TreeMap<>();
+    private final Map<String, Goal> drained = new TreeMap<>();
+    private boolean isBusy;
+
+    QuorumChangeDrain(Shards shards, @Nullable MetadataLog log) {
+        this.shards = shards;
+        this.shard = shards.first().context();
+        this.log = log;
+    }
+
+    void onMetadataChanged() {
+        ClusterMetadata metadata = shard.rings().metadata();
+        Map<String, Goal> goals = Goal.allIn(metadata);
+        if (endsChanges()) {
+            // Without an id, a change cannot be told from a later one with the same settings.
+            goals.values().removeIf(goal -> goal.change().checkId() == 0);
+        }
+        draining.entrySet().retainAll(goals.entrySet());
+        if (drained.entrySet().retainAll(goals.entrySet())) {
+            publish();
+        }
+        if (isBusy || drained.equals(goals)) {
+            return;
+        }
+        isBusy = true;
+        draining.putAll(goals);
+        if (log == null) {
+            awaitHints(shard.environment().nanos());
+        } else {
+            awaitRequests(log.nextSlot());
+        }
+    }
+
+    private boolean endsChanges() {
+        return log != null;
+    }
+
+    private void awaitRequests(LogSlot nextSlot) {
+        BucketChange.checkMembers(
+                shard,
+                BucketChecks.DRAINED + nextSlot,
+                TIMEOUT_NANOS,
+                haveCompleted -> {
+                    if (haveCompleted) {
+                        awaitHints(shard.environment().nanos());
+                    } else if (draining.isEmpty()) {
+                        startAgain();
+                    } else {
+                        shard.environment().schedule(TIMEOUT_NANOS, () -> awaitRequests(nextSlot));
+                    }
+                });
+    }
+
+    private void awaitHints(long completedAtNanos) {
+        if (draining.isEmpty()
+                || shards.first().tombstoneCollector().areAllHintsNewerThan(completedAtNanos)) {
+            drained.putAll(draining);
+            publish();
+            startAgain();
+        } else {
+            shard.publishOldestHintAge();
+            shard.environment().schedule(POLL_NANOS, () -> awaitHints(completedAtNanos));
+        }
+    }
+
+    private void startAgain() {
+        isBusy = false;
+        onMetadataChanged();
+    }
+
+    private void publish() {
+        Map<String, Goal> copy = new TreeMap<>(drained);
+        shards.postToAll(each -> each.replicaCountRaiser().onDrained(copy));
+    }
+
+    /**
+     * Reports each change until it has ended, or until it is copied if it cannot end. The listener
+     * is called on a shard's mailbox.
+     */
+    void report(Consumer<Map<String, Set<Integer>>> listener) {
+        Map<String, Set<Integer>> uncopied = new TreeMap<>();
+        Goal.allIn(shard.rings().metadata()).keySet().stream()
+                .filter(bucket -> endsChanges() || !drained.containsKey(bucket))
+                .forEach(bucket -> uncopied.put(bucket, new TreeSet<>()));
+        shards.visitInTurn(
+                each -> each.replicaCountRaiser().reportTo(uncopied),
+                () -> listener.accept(uncopied));
+    }
+}

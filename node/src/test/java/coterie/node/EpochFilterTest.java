@@ -1,0 +1,173 @@
+package coterie.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cluster.api.KeyWrite;
+import coterie.cluster.api.WriteOptions;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.QuorumSpec;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.PeerReply.Reason;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.message.WriteRequest;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.testkit.TestMetadata;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.Membership;
+import coterie.ring.MissedChanges;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.scan.ShardTable;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class EpochFilterTest {
+
+    private static final long LOCAL_EPOCH = 5;
+    private static final int TIMEOUT_MILLIS = 1_000;
+    private static final Key KEY = Key.of("b", "k".getBytes(StandardCharsets.UTF_8));
+
+    private final ShardFixture fixture = new ShardFixture(3, 8);
+    private final Shard shard = fixture.n1().shard();
+
+    EpochFilterTest() {
+        shard.adopt(metadataAt(LOCAL_EPOCH));
+    }
+
+    private ClusterMetadata metadataAt(long epoch) {
+        ClusterMetadata current = shard.context().rings().metadata();
+        Epoch newEpoch = new Epoch(epoch);
+        Membership membership =
+                new Membership(
+                        newEpoch,
+                        current.membership().ring().withEpoch(newEpoch),
+                        null,
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        MissedChanges.NONE);
+        return TestMetadata.of(membership);
+    }
+
+    private void receiveWrite(long id, long epoch) {
+        PeerRequest<?> request =
+                new WriteRequest.Replicate(
+                        id,
+                        new Epoch(epoch),
+                        KEY,
+                        new ReplicatedRecord(ShardFixture.siblingsWithCounter(1), 3),
+                        null,
+                        TIMEOUT_MILLIS);
+        shard.receive(ShardFixture.N2, request);
+        fixture.advanceMillis(100);
+    }
+
+    private void assertStored(long id, long epoch) {
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class))
+                .containsExactly(new PeerReply.Stored(id, new Epoch(epoch)));
+    }
+
+    @Test
+    void servesRequestsFromSameAndAdjacentEpochs() {
+        receiveWrite(1, LOCAL_EPOCH - 1);
+        receiveWrite(2, LOCAL_EPOCH);
+        receiveWrite(3, LOCAL_EPOCH + 1);
+
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.Stored.class)).hasSize(3);
+    }
+
+    @Test
+    void rejectsRequestTwoEpochsBehindAndReportsLocalEpoch() {
+        receiveWrite(1, LOCAL_EPOCH - 2);
+
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class))
+                .containsExactly(
+                        new PeerReply.Refused(1, new Epoch(LOCAL_EPOCH), Reason.OTHER_EPOCH));
+        assertThat(fixture.diskOfN1().recoverableRows(ShardTable.RECORDS)).isEmpty();
+    }
+
+    @Test
+    void requestTwoEpochsAheadWaitsUntilShardCatchesUp() {
+        receiveWrite(1, LOCAL_EPOCH + 2);
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class)).isEmpty();
+
+        shard.adopt(metadataAt(LOCAL_EPOCH + 2));
+        fixture.advanceMillis(100);
+
+        assertStored(1, LOCAL_EPOCH + 2);
+    }
+
+    /**
+     * The sender retries a rejected write on another node, so an applied write must never be
+     * rejected.
+     */
+    @Test
+    void duplicateForwardedWriteGetsOriginalReplyAfterRingChange() {
+        shard.receive(ShardFixture.N2, write(1, LOCAL_EPOCH));
+        shard.receive(ShardFixture.N2, write(2, LOCAL_EPOCH - 2));
+        fixture.advanceMillis(100);
+        shard.adopt(metadataAt(LOCAL_EPOCH + 2));
+
+        shard.receive(ShardFixture.N2, write(1, LOCAL_EPOCH));
+        shard.receive(ShardFixture.N2, write(2, LOCAL_EPOCH + 2));
+        fixture.advanceMillis(100);
+
+        List<PeerReply.ForwardReply> replies =
+                fixture.sentBy(ShardFixture.N1, PeerReply.ForwardReply.class);
+        assertThat(replies).hasSize(2);
+        assertThat(replies.getFirst()).isEqualTo(replies.getLast());
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.Refused.class))
+                .containsExactly(
+                        new PeerReply.Refused(2, new Epoch(LOCAL_EPOCH), Reason.OTHER_EPOCH),
+                        new PeerReply.Refused(2, new Epoch(LOCAL_EPOCH), Reason.OTHER_EPOCH));
+    }
+
+    private static PeerRequest<?> write(long id, long epoch) {
+        return new WriteRequest.ForwardWrite(
+                id,
+                new Epoch(epoch),
+                KEY,
+                null,
+                null,
+                KeyWrite.Store.DELETE,
+                new QuorumSpec(3, ReplicaCount.Symbolic.ONE, Quorum.Kind.SLOPPY),
+                TIMEOUT_MILLIS,
+                false,
+                WriteOptions.DEFAULT,
+                0);
+    }
+
+    @Test
+    void parkedRequestIsDroppedAfterTimeout() {
+        receiveWrite(1, LOCAL_EPOCH + 2);
+        fixture.advanceMillis(EpochFilter.TIMEOUT_NANOS / 1_000_000 + 1);
+
+        shard.adopt(metadataAt(LOCAL_EPOCH + 2));
+        fixture.advanceMillis(100);
+
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class)).isEmpty();
+    }
+
+    @Test
+    void rejectsRequestWhenTooManyAreParked() {
+        for (int id = 1; id <= EpochFilter.MAX_PARKED; id++) {
+            shard.receive(ShardFixture.N2, read(id));
+        }
+        shard.receive(ShardFixture.N2, read(EpochFilter.MAX_PARKED + 1));
+        fixture.advanceMillis(100);
+
+        assertThat(fixture.sentBy(ShardFixture.N1, PeerReply.class))
+                .containsExactly(
+                        new PeerReply.Refused(
+                                EpochFilter.MAX_PARKED + 1,
+                                new Epoch(LOCAL_EPOCH),
+                                Reason.OVERLOADED));
+    }
+
+    private static PeerRequest<?> read(int id) {
+        return new PeerRequest.Read(id, new Epoch(LOCAL_EPOCH + 2), KEY, 3, 1, false);
+    }
+}

@@ -1,0 +1,345 @@
+package coterie.replication.replica;
+
+import coterie.cluster.environment.Event;
+import coterie.cluster.message.PeerReply;
+import coterie.cluster.message.PeerReply.Reason;
+import coterie.cluster.message.PeerRequest;
+import coterie.cluster.message.PeerRequest.ReadRange;
+import coterie.cluster.message.RangeFetch;
+import coterie.cluster.message.RangeRow;
+import coterie.cluster.message.WriteRequest;
+import coterie.cluster.shard.Claim;
+import coterie.cluster.shard.ShardContext;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.merkle.VersionDigest;
+import coterie.storage.row.RecordLookup;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.row.Stamp;
+import coterie.storage.scan.Page;
+import coterie.storage.scan.RangeEntry;
+import coterie.storage.update.Change;
+import coterie.storage.update.Merge;
+import coterie.storage.update.MergeDelta;
+import coterie.storage.update.Slot;
+import coterie.storage.update.StoreHint;
+import coterie.storage.update.Update;
+import coterie.storage.update.UpdateListener;
+import coterie.storage.update.UpdateOutcome;
+import coterie.storage.version.Siblings;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Stores this node's replicas of one shard's keys, and serves other nodes' requests for them. */
+public final class Replica {
+
+    /**
+     * The longest pause that this node requests from a node that sends it hints or hands over
+     * records.
+     */
+    static final long MAX_PAUSE_MILLIS = 1_000;
+
+    private final ShardContext shard;
+    private final CorruptRecords corruptRecords;
+    private final PatchReceiver patches;
+
+    public Replica(ShardContext shard, CorruptRecords corruptRecords) {
+        this.shard = shard;
+        this.patches = new PatchReceiver(shard);
+        this.corruptRecords = corruptRecords;
+    }
+
+    public void read(NodeId from, PeerRequest.Read request) {
+        if (shard.engine().isStopped()) {
+            shard.reply(
+                    from,
+                    new PeerReply.Refused(request.id(), shard.epoch(), Reason.STORAGE_FAILED));
+            return;
+        }
+        shard.budget().recordPeerRequest();
+        read(request, reply -> shard.reply(from, reply));
+    }
+
+    /**
+     * Reads the local record, and reports whether it is verified and so counts towards a strict
+     * quorum.
+     */
+    public void read(PeerRequest.Read request, Consumer<PeerReply.ReadReply> listener) {
+        if (request.withHints()) {
+            shard.engine()
+                    .readWithHints(
+                            request.key(), lookup -> listener.accept(readReply(request, lookup)));
+        } else {
+            shard.engine()
+                    .read(request.key(), lookup -> listener.accept(readReply(request, lookup)));
+        }
+    }
+
+    private PeerReply.ReadReply readReply(PeerRequest.Read request, RecordLookup lookup) {
+        Key key = request.key();
+        Claim.Evidence evidence =
+                shard.trust()
+                        .evidenceFor(
+                                shard.rings().partitionOf(key),
+                                key.bucket(),
+                                request.n(),
+                                request.r());
+        ReplicatedRecord record = corruptRecords.recordOf(key, lookup);
+        Claim claim = record.siblings().hasNoWrite() ? evidence.claim() : Claim.COMPLETE;
+        PeerReply.ReadReply reply =
+                new PeerReply.ReadReply(
+                        request.id(),
+                        shard.epoch(),
+                        request.onlyMarkers()
+                                ? new ReplicatedRecord(
+                                        record.siblings().onlyExpiryMarkers(),
+                                        record.replicaCount())
+                                : record,
+                        corruptRecords.checkRecord(key, lookup) && evidence.countsForStrictRead(),
+                        false,
+                        lookup.isLost() || claim == Claim.LOST,
+                        claim == Claim.UNDECIDED);
+        VersionDigest knownDigest = request.knownDigest();
+        return knownDigest != null && knownDigest.equals(reply.record().digest(request.key()))
+                ? reply.asDigestMatch()
+                : reply;
+    }
+
+    /**
+     * Rejects a range read if corruption may have destroyed keys of its partition, and returns
+     * whether it did. The page would otherwise omit those keys as if they had never existed.
+     */
+    private boolean rejectIfLost(NodeId from, PeerRequest<?> request, Claim claim) {
+        if (claim.mayBeLost()) {
+            Reason reason = claim == Claim.LOST ? Reason.DATA_LOST : Reason.STORAGE_FAILED;
+            shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
+        }
+        return claim.mayBeLost();
+    }
+
+    public void storeReplicatedWrite(NodeId from, WriteRequest.Replicate request) {
+        NodeId primary = request.hintFor();
+        NodeId intendedReplica = primary == null ? shard.self() : primary;
+        Reason rejection = rejectionReason(request.epoch(), request.key(), intendedReplica);
+        if (rejection != null) {
+            reject(from, request, rejection);
+        } else if (primary == null || primary.equals(shard.self())) {
+            shard.budget().recordClientWrite(request.record().siblings().sizeBytes());
+            Merge merge = new Merge(request.record(), false);
+            Slot slot = new Slot.LocalReplica(request.key());
+            store(
+                    from,
+                    slot,
+                    merge,
+                    request.timeoutMillis(),
+                    outcome -> replicationReply(request, outcome));
+        } else if (shard.areHintsEnabled()) {
+            StoreHint hint = new StoreHint(request.record(), true);
+            Slot slot = new Slot.Hint(primary, request.key());
+            store(
+                    from,
+                    slot,
+                    hint,
+                    request.timeoutMillis(),
+                    outcome -> replicationReply(request, outcome));
+        } else {
+            reject(from, request, Reason.MISDIRECTED);
+        }
+    }
+
+    public void storeReplicatedWrite(NodeId from, WriteRequest.ReplicateDelta request) {
+        Reason rejection = rejectionReason(request.epoch(), request.key(), shard.self());
+        if (rejection != null) {
+            reject(from, request, rejection);
+            return;
+        }
+        MergeDelta merge = new MergeDelta(request.delta(), request.replicaCount());
+        shard.budget().recordClientWrite(merge.sizeBytes());
+        Slot slot = new Slot.LocalReplica(request.key());
+        store(
+                from,
+                slot,
+                merge,
+                request.timeoutMillis(),
+                outcome -> replicationReply(request, outcome));
+    }
+
+    public void storeReplicatedWrite(NodeId from, WriteRequest.ReplicatePatch request) {
+        Reason rejection = rejectionReason(request.epoch(), request.key(), shard.self());
+        if (rejection != null) {
+            reject(from, request, rejection);
+            return;
+        }
+        shard.budget().recordClientWrite(request.patch().heapBytes());
+        patches.store(request, outcome -> shard.reply(from, replicationReply(request, outcome)));
+    }
+
+    /**
+     * Returns null if the node is a replica of the key. Otherwise the reason is {@code OTHER_EPOCH}
+     * if the sender uses a different ring, and {@code MISDIRECTED} if not.
+     */
+    private @Nullable Reason rejectionReason(Epoch epoch, Key key, NodeId intendedReplica) {
+        if (shard.placement().isReplica(shard.rings().partitionOf(key), intendedReplica)) {
+            return null;
+        }
+        return epoch.equals(shard.epoch()) ? Reason.MISDIRECTED : Reason.OTHER_EPOCH;
+    }
+
+    private void reject(NodeId from, PeerRequest<?> request, Reason reason) {
+        shard.recordEvent(Event.MISDIRECTED);
+        shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
+    }
+
+    private PeerReply replicationReply(PeerRequest<?> request, UpdateOutcome outcome) {
+        if (outcome instanceof UpdateOutcome.Durable(Change.VersionMismatch _)) {
+            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.UNSUPPORTED);
+        }
+        return outcome instanceof UpdateOutcome.Durable
+                ? new PeerReply.Stored(request.id(), shard.epoch())
+                : new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
+    }
+
+    public void storeHandedOffRecord(NodeId from, WriteRequest.DeliverHint request) {
+        Reason rejection = rejectionReason(request.epoch(), request.key(), shard.self());
+        PartitionId partition = shard.rings().partitionOf(request.key());
+        if (rejection == null
+                && !shard.placement()
+                        .shouldReceive(partition, shard.self(), request.record().replicaCount())) {
+            // This node is losing the record's partition,
+            // and may already have finished handing it over.
+            rejection = Reason.MISDIRECTED;
+        }
+        if (rejection != null) {
+            reject(from, request, rejection);
+            return;
+        }
+        Merge merge = new Merge(request.record(), false);
+        Slot slot = new Slot.LocalReplica(request.key());
+        store(
+                from,
+                slot,
+                merge,
+                request.timeoutMillis(),
+                outcome -> handoffReply(request, outcome));
+    }
+
+    private void store(
+            NodeId from,
+            Slot slot,
+            Update update,
+            int timeoutMillis,
+            Function<UpdateOutcome, PeerReply> toReply) {
+        long deadline = shard.environment().nanos() + timeoutMillis * 1_000_000L;
+        shard.engine()
+                .update(
+                        slot,
+                        update,
+                        new UpdateListener() {
+                            @Override
+                            public boolean isCallerWaiting() {
+                                return shard.environment().nanos() - deadline < 0;
+                            }
+
+                            @Override
+                            public boolean needsOnApplied() {
+                                return false;
+                            }
+
+                            @Override
+                            public void onCompleted(UpdateOutcome outcome) {
+                                shard.reply(from, toReply.apply(outcome));
+                                patches.onUpdated(slot.key(), outcome);
+                                if (slot instanceof Slot.LocalReplica) {
+                                    onWritten(slot.key(), outcome);
+                                }
+                            }
+                        });
+    }
+
+    /**
+     * Starts recovery if a write has left a record that needs it. The write may have been the first
+     * to find the local record corrupt, or may have brought a {@code LOST} record from a peer.
+     */
+    public void onWritten(Key key, UpdateOutcome outcome) {
+        if (outcome instanceof UpdateOutcome.Durable(Change.Store store)
+                && new RecordLookup.Found(store.record()).needsRecovery()) {
+            corruptRecords.recoverRecord(key);
+        }
+    }
+
+    /** The reply tells the sender how long to pause, so the receiver controls the delivery rate. */
+    private PeerReply handoffReply(WriteRequest.DeliverHint request, UpdateOutcome outcome) {
+        if (!(outcome instanceof UpdateOutcome.Durable)) {
+            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
+        }
+        long pauseNanos = shard.budget().spendOnWrite(request.record().siblings().sizeBytes());
+        int pauseMillis = (int) Math.min(MAX_PAUSE_MILLIS, pauseNanos / 1_000_000);
+        return new PeerReply.HintDelivered(request.id(), shard.epoch(), pauseMillis);
+    }
+
+    /** Serves one page of a range read. */
+    public void serveRangeRead(NodeId from, ReadRange request) {
+        if (rejectIfLost(from, request, evidenceFor(request.fetch()).claim())) {
+            return;
+        }
+        shard.budget().recordPeerRequest();
+        // Checks before and after the scan, because a repair may finish or a ring change may drop
+        // data in between.
+        boolean wasVerifiedBeforeScan = evidenceFor(request.fetch()).countsForStrictRead();
+        Epoch epoch = shard.epoch();
+        Consumer<@Nullable Page<RangeEntry<RecordLookup>, Key>> respond =
+                page -> {
+                    if (page == null || !epoch.equals(shard.epoch())) {
+                        Reason reason = page == null ? Reason.OVERLOADED : Reason.OTHER_EPOCH;
+                        shard.reply(
+                                from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
+                    } else {
+                        shard.reply(
+                                from,
+                                rangeReply(
+                                        request,
+                                        page,
+                                        wasVerifiedBeforeScan
+                                                && evidenceFor(request.fetch())
+                                                        .countsForStrictRead()));
+                    }
+                };
+        shard.engine().scan(request.fetch().recordScan(), respond);
+    }
+
+    private Claim.Evidence evidenceFor(RangeFetch fetch) {
+        return shard.trust()
+                .evidenceFor(fetch.keys().partition(), fetch.keys().bucket(), fetch.n(), fetch.r());
+    }
+
+    private PeerReply rangeReply(
+            ReadRange request, Page<RangeEntry<RecordLookup>, Key> page, boolean countsForQuorum) {
+        boolean withValues = request.fetch().withValues();
+        List<RangeRow> rows =
+                page.entries().stream()
+                        .map(entry ->
+                                RangeRow.of(entry, (key, record) -> toRow(key, record, withValues)))
+                        .toList();
+        return new PeerReply.RangePage(
+                request.id(), shard.epoch(), rows, page.resumeAfter() != null, countsForQuorum);
+    }
+
+    private static RangeRow toRow(Key key, RecordLookup record, boolean withValues) {
+        if (record.needsRecovery()) {
+            return RangeRow.requiringSingleKeyRead(key);
+        }
+        Siblings siblings = record.siblings();
+        // This digest covers the values, because compacting a map's counters changes the map
+        // without a new dot.
+        VersionDigest digest = new ReplicatedRecord(siblings, 1).digest(key);
+        return new RangeRow(
+                key.bytes(),
+                new Stamp(digest.high(), digest.low(), 0),
+                withValues ? siblings : null,
+                null);
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * Decides whether the cluster's data is safe. {@link coterie.replication.safety.ClusterSafety}
- * finds the problems in the members' reports. Their wording and encoding are unknown here.
- */
-@NullMarked
-package coterie.replication.safety;
-
-import org.jspecify.annotations.NullMarked;

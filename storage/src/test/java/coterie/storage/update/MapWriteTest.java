@@ -1,0 +1,309 @@
+package coterie.storage.update;
+
+import static coterie.storage.MapReplica.adding;
+import static coterie.storage.MapReplica.clearing;
+import static coterie.storage.MapReplica.mergeAll;
+import static coterie.storage.MapReplica.removing;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.property.Property;
+import coterie.storage.MapReplica;
+import coterie.storage.map.CounterFolding;
+import coterie.storage.map.CounterRemovals;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import coterie.storage.version.EntryCounts;
+import coterie.storage.version.EntryLayout;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
+import coterie.storage.version.Tombstone;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class MapWriteTest {
+
+    private static final Content PLAIN = new Content("text/plain", new byte[] {1});
+    private static final MapEntry TEA = MapEntry.element("items", "tea");
+
+    private final MapReplica a = new MapReplica(1);
+    private final MapReplica b = new MapReplica(2);
+
+    @Test
+    void replicasConvergeAndCountEachIncrementOnceInAnySchedule() {
+        Property.forAll(
+                300,
+                random -> random.nextLong(),
+                seed -> {
+                    SplittableRandom random = new SplittableRandom(seed);
+                    MapReplica[] replicas = {
+                        new MapReplica(1), new MapReplica(2), new MapReplica(3)
+                    };
+                    List<Siblings> inFlight = new ArrayList<>(List.of(Siblings.NONE));
+                    Set<Integer> ids = new HashSet<>();
+                    long sum = 0;
+                    for (int step = 0; step < 60; step++) {
+                        MapReplica replica = replicas[random.nextInt(3)];
+                        int number = random.nextInt(12);
+                        MapEntry element = MapEntry.element("s", "e" + number % 3);
+                        switch (random.nextInt(7)) {
+                            case 0 -> {
+                                replica.increment("", number - 5);
+                                sum += number - 5;
+                            }
+                            case 1 -> {
+                                replica.increment("id" + number, number);
+                                sum += ids.add(number) ? number : 0;
+                            }
+                            case 2 ->
+                                    replica.update(
+                                            adding(element, MapEntry.register("r", "" + step)));
+                            case 3 ->
+                                    replica.update(
+                                            removing(element),
+                                            inFlight.get(random.nextInt(inFlight.size())),
+                                            null);
+                            case 4 -> replica.renewIncarnation();
+                            default -> replica.merge(inFlight.get(random.nextInt(inFlight.size())));
+                        }
+                        inFlight.add(replica.siblings());
+                    }
+                    mergeAll(replicas);
+                    inFlight.forEach(replicas[0]::merge);
+
+                    assertThat(replicas[0].counterValue()).isEqualTo(sum);
+                    assertThat(Stream.of(replicas).map(MapReplica::siblings))
+                            .containsOnly(replicas[1].siblings());
+                });
+    }
+
+    @Test
+    void addWinsOverConcurrentRemovalAndStaleMergeDoesNotUndoRemoval() {
+        MapEntry milk = MapEntry.element("items", "milk");
+        a.update(adding(TEA, milk, MapEntry.flag("open")));
+        Siblings staleState = a.siblings();
+        mergeAll(a, b);
+
+        a.update(removing(TEA, milk, MapEntry.flag("open")));
+        b.update(adding(TEA, MapEntry.flag("open")));
+        mergeAll(a, b);
+        a.merge(staleState);
+
+        assertThat(a.view().sets()).isEqualTo(Map.of("items", Set.of("tea")));
+        assertThat(a.view().flags()).containsExactly("open");
+    }
+
+    @Test
+    void clientContextLimitsRemovalOfSetElementsButNotOfCounters() {
+        a.update(adding(MapEntry.element("n", "seen"), MapEntry.counter("n", "", 1)));
+        CausalContext context = a.siblings().context();
+        a.update(adding(MapEntry.element("n", "later"), MapEntry.counter("n", "", 1)));
+
+        a.update(clearing("n"), a.siblings(), context);
+
+        assertThat(a.view().sets()).isEqualTo(Map.of("n", Set.of("later")));
+        assertThat(a.view().counters()).isEmpty();
+    }
+
+    @Test
+    void aDeleteKeepsTheSubtotalsOfWhichItsContextHasSeenNothing() {
+        a.increment("", 1);
+        CausalContext context = a.siblings().context();
+        a.increment("", 2);
+        a.increment("id", 4);
+        b.increment("", 8);
+        mergeAll(a, b);
+
+        b.write(Tombstone.TOMBSTONE, context);
+
+        assertThat(b.counterValue()).isEqualTo(12);
+    }
+
+    @Test
+    void aDeleteRemovesAFoldedTotalThatIncludesWhatItsContextHasSeen() {
+        b.increment("seen", 1_000);
+        CausalContext context = b.siblings().context();
+        a.increment("unseen", 1);
+        mergeAll(a, b);
+        a.foldAll();
+
+        a.write(Tombstone.TOMBSTONE, context);
+
+        assertThat(a.siblings().isAbsent()).isTrue();
+    }
+
+    @Test
+    void theOldestIdleRemovalsGiveWayAtTheLimit() {
+        a.increment("", 1_000);
+        b.merge(a.siblings());
+        b.update(clearing("n"));
+        a.update(
+                adding(
+                        IntStream.range(1, CounterRemovals.MAX_IDLE)
+                                .mapToObj(i -> MapEntry.counter("c" + i, "", 1))
+                                .toArray(MapEntry[]::new)));
+        b.wallMillis++;
+
+        for (String field : List.of("c1", "one more")) {
+            a.merge(b.siblings());
+            a.update(adding(MapEntry.counter(field, "", 1)));
+            b.merge(a.siblings());
+            b.write(Tombstone.TOMBSTONE, null);
+
+            assertThat(EntryCounts.of(b.siblings().values()).removals())
+                    .isEqualTo(CounterRemovals.MAX_IDLE);
+        }
+        assertThat(b.siblings().values())
+                .allMatch(sibling -> sibling.writtenAtMillis() == b.wallMillis);
+        assertThat(b.siblings().isAbsent()).isTrue();
+    }
+
+    @Test
+    void untilTheUpgradeIsFinalNoEntryHasANewFormatAndOlderSharesAreRemovedExactlyAfterIt() {
+        a.recordsShares = false;
+        b.recordsShares = false;
+        for (Runnable removal :
+                List.<Runnable>of(
+                        () -> b.update(clearing("n")),
+                        () -> b.write(Tombstone.TOMBSTONE, null),
+                        () -> {})) {
+            a.increment("", 600);
+            a.increment("", 400);
+            b.merge(a.siblings());
+            removal.run();
+            mergeAll(a, b);
+            assertThat(a.siblings().values())
+                    .noneMatch(sibling ->
+                            sibling.value().isCounterRemoval()
+                                    || (sibling.value().isMapEntry()
+                                            && EntryLayout.hasOrigin(sibling.value())));
+        }
+        a.recordsShares = true;
+        b.recordsShares = true;
+
+        b.update(clearing("n"));
+        a.increment("", 1);
+        mergeAll(a, b);
+
+        assertThat(b.counterValue()).isOne();
+    }
+
+    @Test
+    void registerWriteReplacesTheObservedValueDespiteASlowClock() {
+        a.update(adding(MapEntry.register("r", "1")));
+        MapReplica c = new MapReplica(3);
+        c.wallMillis -= 5;
+        c.update(adding(MapEntry.register("r", "3")));
+        mergeAll(a, b);
+        b.wallMillis -= 60_000;
+
+        b.update(adding(MapEntry.register("r", "2")));
+        mergeAll(a, b, c);
+
+        assertThat(a.view().registers()).isEqualTo(Map.of("r", "2"));
+    }
+
+    @Test
+    void aCounterHasOneTotalForEachActorAndDoesNotOverflow() {
+        for (int i = 0; i < 3; i++) {
+            a.increment("", Long.MAX_VALUE);
+        }
+
+        assertThat(a.siblings().values()).hasSize(1);
+        assertThat(a.view().counters())
+                .containsEntry(
+                        "n", BigInteger.valueOf(Long.MAX_VALUE).multiply(BigInteger.valueOf(3)));
+    }
+
+    @Test
+    void aMapBeyondItsLimitsCannotGrowButCanChangeAndShrink() {
+        for (MapReplica replica : List.of(a, b)) {
+            replica.increment("", 1);
+            replica.update(
+                    adding(
+                            IntStream.range(1, MapUpdate.MAX_ENTRIES)
+                                    .mapToObj(i ->
+                                            MapEntry.element("s", replica.incarnation() + "/" + i))
+                                    .toArray(MapEntry[]::new)));
+        }
+        assertThat(a.update(adding(TEA)))
+                .isEqualTo(new Change.TooManySiblings(MapUpdate.MAX_ENTRIES));
+        mergeAll(a, b);
+
+        a.increment("", 1);
+        assertThat(a.update(new MapUpdate(List.of(), List.of(TEA), List.of(), 10)))
+                .isInstanceOf(Change.Store.class);
+        a.update(clearing("s"));
+
+        assertThat(a.counterValue()).isEqualTo(3);
+        assertThat(a.update(new MapUpdate(List.of(TEA), List.of(), List.of(), 10)))
+                .isEqualTo(new Change.SiblingsTooLarge(10));
+    }
+
+    @Test
+    void mapsAndPlainValuesDoNotReplaceEachOther() {
+        MapReplica plain = new MapReplica(3);
+        plain.write(PLAIN, null);
+        a.update(adding(TEA));
+        mergeAll(a, b);
+
+        assertThat(plain.update(adding(TEA))).isEqualTo(Change.WrongType.WRONG_TYPE);
+        assertThat(a.write(PLAIN, a.siblings().context())).isEqualTo(Change.WrongType.WRONG_TYPE);
+
+        a.increment("", 1);
+        assertThat(b.write(PLAIN, a.siblings().context())).isEqualTo(Change.WrongType.WRONG_TYPE);
+    }
+
+    @Test
+    void deltaCarriesFoldedCounterTotalInsteadOfReusingTheReceiversValue() {
+        String field = "n".repeat(200);
+        a.update(adding(MapEntry.counter(field, "one", 1)));
+        a.update(adding(MapEntry.counter(field, "two", 2), MapEntry.element("s", "x".repeat(300))));
+        mergeAll(a, b);
+        a.apply(
+                new FoldCounters(
+                        CounterFolding.listCandidates(a.siblings(), null, Long.MAX_VALUE), 0));
+
+        b.apply(
+                new MergeDelta(
+                        Objects.requireNonNull(SiblingsDelta.of(a.siblings(), _ -> true)), 3));
+
+        assertThat(b.view().counters()).containsEntry(field, BigInteger.valueOf(3));
+    }
+
+    @Test
+    void manyCountersAreDueForFoldingLongBeforeTheMapIsFull() {
+        MapUpdate incrementAll =
+                adding(
+                        IntStream.range(0, 1_000)
+                                .mapToObj(i -> MapEntry.counter("n" + i, "", 1))
+                                .toArray(MapEntry[]::new));
+        for (int actors = 1; actors <= 5; actors++) {
+            a.renewIncarnation();
+            a.update(incrementAll);
+            assertThat(CounterFolding.isDue(a.siblings(), 3)).isEqualTo(actors == 5);
+        }
+    }
+
+    @Test
+    void namesAndElementsAreSortedByCodePoint() {
+        a.update(
+                adding(
+                        MapEntry.flag("\uD83D\uDE00"),
+                        MapEntry.flag("\uFFFD"),
+                        MapEntry.flag("ab"),
+                        MapEntry.flag("a")));
+
+        assertThat(a.view().flags()).containsExactly("a", "ab", "\uFFFD", "\uD83D\uDE00");
+    }
+}
