@@ -1,7 +1,5 @@
 package coterie.http.usage;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.membership.ClusterView;
 import coterie.console.UsageReport;
@@ -12,17 +10,18 @@ import coterie.http.protocol.ProblemCode;
 import coterie.telemetry.Meters;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Counts operations by bucket, caller, kind and quorum, and samples their keys. A row is exact
@@ -31,8 +30,11 @@ import org.jspecify.annotations.Nullable;
 public final class UsageMeter {
     static final int MAX_ROWS = 500;
 
-    /** The cache counts the accesses to a row only up to this. */
-    private static final int MAX_FREQUENCY = 15;
+    /** How many rows one eviction removes, so that a flood of new rows does not sort each time. */
+    private static final int EVICTED_ROWS = 32;
+
+    /** The share of a row's weight that outlasts an eviction, so that idle rows give way. */
+    private static final double DECAY = 63.0 / 64;
 
     private static final Map<Quorum.Kind, String> QUORUM_LABELS = new EnumMap<>(Quorum.Kind.class);
 
@@ -58,8 +60,16 @@ public final class UsageMeter {
         private final LongAdder micros = new LongAdder();
         private volatile boolean hasOwnQuorum;
 
-        /** A lost update only records one more. */
-        private int recordedAccesses;
+        /** The row's recent requests, as of the last eviction. Only an eviction uses it. */
+        private double weight;
+
+        private long weighedRequests;
+
+        void reweigh() {
+            long total = requests.sum();
+            weight = weight * DECAY + (total - weighedRequests);
+            weighedRequests = total;
+        }
 
         void add(long requestCount, long failureCount, long byteCount, long microCount) {
             requests.add(requestCount);
@@ -91,15 +101,9 @@ public final class UsageMeter {
     /** The counts of the evicted rows, by kind. */
     private final Map<Kind, Counts> evicted = newCountsByKind();
 
-    // The initial capacity makes the cache count accesses from the start, so that it knows the busy
-    // rows when a flood of new ones begins.
-    private final Cache<Label, Counts> rows =
-            Caffeine.newBuilder()
-                    .initialCapacity(MAX_ROWS)
-                    .maximumSize(MAX_ROWS)
-                    .executor(Runnable::run)
-                    .<Label, Counts>evictionListener((label, counts, _) -> onEvicted(label, counts))
-                    .build();
+    // Caffeine only estimates how often a key is used, and so evicts a busy row now and then during
+    // a flood of new ones. The rows count their requests anyway, which gives an exact order.
+    private final Map<Label, Counts> rows = new ConcurrentHashMap<>();
 
     private volatile Map<String, Map<Kind, Counts>> exported = Map.of();
 
@@ -172,17 +176,21 @@ public final class UsageMeter {
         keys.record(use, bytes, outcome.siblings());
     }
 
-    /** Recording an access is a third of the cost, and changes nothing until rows are evicted. */
     private Counts countsOf(Label label) {
-        Counts counts =
-                rows.estimatedSize() < MAX_ROWS ? rows.policy().getIfPresentQuietly(label) : null;
-        if (counts == null || counts.recordedAccesses < MAX_FREQUENCY) {
-            counts = rows.get(label, _ -> new Counts());
-            if (counts.recordedAccesses < MAX_FREQUENCY) {
-                counts.recordedAccesses++;
-            }
+        Counts counts = rows.get(label);
+        return counts == null ? addRow(label) : counts;
+    }
+
+    private synchronized Counts addRow(Label label) {
+        if (rows.size() >= MAX_ROWS) {
+            rows.values().forEach(Counts::reweigh);
+            rows.entrySet().stream()
+                    .sorted(Comparator.comparingDouble(row -> row.getValue().weight))
+                    .limit(EVICTED_ROWS)
+                    .toList()
+                    .forEach(row -> evict(row.getKey(), row.getValue()));
         }
-        return counts;
+        return rows.computeIfAbsent(label, _ -> new Counts());
     }
 
     private static Label labelOf(Use use, String caller) {
@@ -199,22 +207,20 @@ public final class UsageMeter {
                         quorum.n());
     }
 
-    private void onEvicted(@Nullable Label label, @Nullable Counts counts) {
-        if (label != null && counts != null) {
-            Objects.requireNonNull(evicted.get(label.kind()))
-                    .add(
-                            counts.requests.sum(),
-                            counts.failures.sum(),
-                            counts.bytes.sum(),
-                            counts.micros.sum());
-        }
+    private void evict(Label label, Counts counts) {
+        rows.remove(label);
+        Objects.requireNonNull(evicted.get(label.kind()))
+                .add(
+                        counts.requests.sum(),
+                        counts.failures.sum(),
+                        counts.bytes.sum(),
+                        counts.micros.sum());
     }
 
     /** Groups thousands of samples, so it must not run on an event loop. */
     public UsageReport report() {
-        rows.cleanUp();
         List<UsageReport.Row> all = new ArrayList<>();
-        rows.asMap().forEach((label, counts) -> all.add(counts.toRow(label)));
+        rows.forEach((label, counts) -> all.add(counts.toRow(label)));
         evicted.forEach((kind, counts) -> {
             if (counts.requests.sum() > 0) {
                 all.add(counts.toRow(new Label(Space.OTHER, "", "", kind, "", 0, 0)));

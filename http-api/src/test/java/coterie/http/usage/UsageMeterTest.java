@@ -105,6 +105,21 @@ class UsageMeterTest {
     }
 
     @Test
+    void rowsThatHaveBecomeIdleGiveWayToBusyOnes() {
+        for (int i = 0; i < 100 * UsageMeter.MAX_ROWS; i++) {
+            meter.record(write("earlier" + i % UsageMeter.MAX_ROWS), "shop", OK);
+        }
+        for (int i = 0; i < 100_000; i++) {
+            meter.record(write("later" + i % 200), "shop", OK);
+        }
+
+        assertThat(usage().rows())
+                .filteredOn(row -> String.valueOf(row.bucket()).startsWith("later"))
+                .hasSize(200)
+                .allMatch(row -> row.requests() > 250);
+    }
+
+    @Test
     void largestReportFitsInAMessage() {
         Key key = Key.of("~1@", new byte[1]);
         for (int i = 0; i < 2 * UsageMeter.MAX_ROWS; i++) {
