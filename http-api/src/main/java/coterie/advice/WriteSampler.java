@@ -147,7 +147,7 @@ public final class WriteSampler implements KeyValueStore {
             return List.of();
         }
         replicas.addFirst(cluster.self());
-        return replicas;
+        return List.copyOf(replicas);
     }
 
     private synchronized void addSample(SampledWrite write) {

@@ -258,7 +258,7 @@ public final class ApiClient {
                     fields.put(parser.currentName(), parser.getText());
                     parser.skipChildren();
                 }
-                return fields;
+                return Collections.unmodifiableMap(fields);
             } catch (IOException _) {
                 return Map.of();
             }

@@ -80,7 +80,7 @@ final class UsageText {
         if (shown.stream().anyMatch(rates -> rates.row.space() == Space.OTHER)) {
             lines.add("(other): rejected with 429 before the bucket was known, or rarely used");
         }
-        return lines;
+        return List.copyOf(lines);
     }
 
     /** A node counts only if the same run of it has sent both reports. */
@@ -160,7 +160,7 @@ final class UsageText {
                         .column("REPLICAS", key -> String.join(" ", key.replicas()));
         lines.addAll(fit(table, width));
         addOmitted(lines, usage.keys().size() - shown.size());
-        return lines;
+        return List.copyOf(lines);
     }
 
     private static List<String> fit(TextTable<?> table, OptionalInt width) {

@@ -45,6 +45,6 @@ public final class UpgradeText {
                 "to keep fallbacks in a bucket, run 'coterie bucket NAME --quorum sloppy' afterwards");
         lines.add(
                 "to keep its requests within their region, run 'coterie bucket NAME --quorum local' beforehand");
-        return lines;
+        return List.copyOf(lines);
     }
 }

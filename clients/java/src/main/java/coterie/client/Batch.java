@@ -315,8 +315,7 @@ public final class Batch {
         return earlier.isDone()
                 ? call.get()
                 : Cancellation.compose(
-                        earlier.thenRunAsync(() -> {}, Threads::runCallback),
-                        ignored -> call.get());
+                        earlier.thenRunAsync(() -> {}, Threads::runCallback), _ -> call.get());
     }
 
     /** One flush. The rounds run one after the other, and each request is in one of them. */
@@ -333,10 +332,10 @@ public final class Batch {
             CompletableFuture<Void> all = CompletableFuture.completedFuture(null);
             // Plain stages complete without recursion, however many rounds there are.
             for (SortedMap<Long, Item> round : splitIntoRounds(beginFlush())) {
-                all = all.thenCompose(ignored -> ended.isDone() ? ended : send(round));
+                all = all.thenCompose(_ -> ended.isDone() ? ended : send(round));
             }
             Cancellation.propagate(all, ended);
-            return Cancellation.map(all, ignored -> List.copyOf(results.values()));
+            return Cancellation.map(all, _ -> List.copyOf(results.values()));
         }
 
         /**
@@ -442,7 +441,7 @@ public final class Batch {
         CompletableFuture<List<Result>> relay = new CompletableFuture<>();
         CompletableFuture<List<Result>> result = Cancellation.write(relay);
         Cancellation.propagate(relay, call);
-        var unused =
+        var _ =
                 call.whenComplete((results, failure) -> {
                     if (failure == null && !result.isDone()) {
                         onDelivery.run();

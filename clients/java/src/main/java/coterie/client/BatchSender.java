@@ -88,7 +88,7 @@ final class BatchSender {
                                 .map(this::sendInOrder)
                                 .toArray(CompletableFuture<?>[]::new));
         Cancellation.propagate(all, ended);
-        return Cancellation.map(all, ignored -> List.of(results));
+        return Cancellation.map(all, _ -> List.of(results));
     }
 
     /**
@@ -110,7 +110,7 @@ final class BatchSender {
     private CompletableFuture<Void> sendInOrder(List<Integer> group) {
         CompletableFuture<Void> sent = CompletableFuture.completedFuture(null);
         for (List<Integer> part : splitIntoParts(group)) {
-            sent = sent.thenCompose(ignored -> ended.isDone() ? ended : send(part));
+            sent = sent.thenCompose(_ -> ended.isDone() ? ended : send(part));
         }
         return sent;
     }
@@ -221,8 +221,7 @@ final class BatchSender {
     private CompletableFuture<Void> sendHalves(List<Integer> part) {
         int middle = part.size() / 2;
         return send(part.subList(0, middle))
-                .thenCompose(ignored ->
-                        ended.isDone() ? ended : send(part.subList(middle, part.size())));
+                .thenCompose(_ -> ended.isDone() ? ended : send(part.subList(middle, part.size())));
     }
 
     private CompletableFuture<Void> retry(
@@ -236,7 +235,7 @@ final class BatchSender {
                                         Threads.pause(
                                                 RETRY_PAUSE.plus(
                                                         RetryPauses.afterFailure(attempt))),
-                                        ignored -> send(retries, tag, attempt + 1)));
+                                        _ -> send(retries, tag, attempt + 1)));
     }
 
     /**

@@ -148,7 +148,7 @@ final class Call {
             enqueue(this::attempt, isQueued);
         }
         // The caller ends the call by completing its result.
-        var unused = result.whenComplete((response, failure) -> finish(() -> {}, Runnable::run));
+        var _ = result.whenComplete((response, failure) -> finish(() -> {}, Runnable::run));
         return result;
     }
 
@@ -202,7 +202,7 @@ final class Call {
                                     abandonAttempt(notSentInTime());
                                 }
                             });
-            var unused =
+            var _ =
                     dequeued.thenRun(() -> {
                         expiry.cancel(false);
                         queued.withdraw();
@@ -520,7 +520,7 @@ final class Call {
         } else if (!hasAttemptsLeft()) {
             giveUp.run();
         } else if (mayHaveApplied) {
-            var unused =
+            var _ =
                     mayResend(Mode.INTERNAL)
                             .completeOnTimeout(false, timeLeft().toMillis(), TimeUnit.MILLISECONDS)
                             .thenAccept(isSafe -> run(isSafe ? () -> retryIn(pause) : giveUp));

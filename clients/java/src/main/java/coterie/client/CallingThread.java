@@ -20,7 +20,7 @@ final class CallingThread {
             Function<Executor, CompletableFuture<T>> operation) {
         BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
         CompletableFuture<T> result = operation.apply(tasks::add);
-        var unused = result.whenComplete((value, failure) -> tasks.add(() -> {}));
+        var _ = result.whenComplete((value, failure) -> tasks.add(() -> {}));
         try {
             while (!result.isDone()) {
                 tasks.take().run();

@@ -26,7 +26,7 @@ final class Cancellation {
      */
     static <A> CompletableFuture<A> write(CompletableFuture<A> call) {
         CompletableFuture<A> result = call.copy();
-        var unused =
+        var _ =
                 result.whenComplete((value, failure) -> {
                     if (result.isCancelled()) {
                         call.cancel(false);
@@ -63,7 +63,7 @@ final class Cancellation {
         CompletableFuture<CompletableFuture<B>> next = new CompletableFuture<>();
         CompletableFuture<B> result = next.thenCompose(step -> step);
         propagate(result, source);
-        var unused =
+        var _ =
                 source.whenComplete((value, failure) -> {
                     try {
                         if (!result.isDone()) {
@@ -100,7 +100,7 @@ final class Cancellation {
     static void propagate(CompletableFuture<?> result, CompletableFuture<?> source) {
         // A callback registered directly on the result would leak, because a watch's result
         // outlives many sources. anyOf unregisters itself when the source completes.
-        var unused =
+        var _ =
                 CompletableFuture.anyOf(result, source)
                         .whenComplete((value, failure) -> source.cancel(false));
     }

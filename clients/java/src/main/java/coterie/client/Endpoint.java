@@ -150,7 +150,7 @@ final class Endpoint {
 
     void probeAtMostEvery(Duration interval) {
         if (!isWithin(probedAtNanos, interval)) {
-            var unused = probe();
+            var _ = probe();
         }
     }
 

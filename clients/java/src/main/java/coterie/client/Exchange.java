@@ -69,7 +69,7 @@ final class Exchange {
                                             received.complete(new Received(request, info, body));
                                             return body;
                                         }));
-        var unused = received.thenAccept(response::complete);
+        var _ = received.thenAccept(response::complete);
         this.ended = CompletableFuture.anyOf(abort, response);
     }
 
@@ -128,7 +128,7 @@ final class Exchange {
             "Interruption") // the JDK interrupts nothing, but ends the exchange only if true
     private void cancel() {
         response.cancel(true);
-        var unused = response.thenAccept(late -> Response.closeUnchecked(late.body()));
+        var _ = response.thenAccept(late -> Response.closeUnchecked(late.body()));
     }
 
     private boolean tryRevoke() {

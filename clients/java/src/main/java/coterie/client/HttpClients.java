@@ -178,7 +178,7 @@ final class HttpClients {
             throw new IllegalArgumentException(
                     "the target is '" + target + "', but must begin with /");
         }
-        var unused = URI.create("http://node" + target);
+        var _ = URI.create("http://node" + target);
         HttpRequest.Builder builder =
                 newRequest().method(request.method(), BodyPublishers.noBody());
         request.headers().forEach(builder::setHeader);

@@ -69,7 +69,7 @@ record JsonDecoder<T>(
         try (RoundingDetector parser = new RoundingDetector(mapper.createParser(bytes))) {
             if (parser.delegate() instanceof UTF8StreamJsonParser) {
                 // Jackson accepts overlong sequences.
-                var unused = Utf8.decode(bytes);
+                var _ = Utf8.decode(bytes);
             }
             T value = mapper.readValue(parser, type);
             if (parser.nextToken() != null) {

@@ -79,7 +79,7 @@ public record KeyPage(List<String> keys, @Nullable String next) {
 
                     @Override
                     public String next() {
-                        var unused = hasNext();
+                        var _ = hasNext();
                         return page.next();
                     }
                 };

@@ -125,7 +125,7 @@ public final class Lock implements AutoCloseable {
     private void renewInBackground(int failures, Consumer<CoterieException> onLoss) {
         CompletableFuture<Void> renewal = renew(client.withTimeout(renewalInterval()));
         Cancellation.propagate(ended, renewal);
-        var unused =
+        var _ =
                 renewal.whenComplete((renewed, failure) -> {
                     if (failure == null) {
                         scheduleRenewal(0, onLoss);

@@ -127,7 +127,7 @@ public final class LockBuilder {
 
         CompletableFuture<Lock> start() {
             CompletableFuture<Lock> result = call.repeat(this::step);
-            var unused =
+            var _ =
                     result.whenComplete((lock, failure) -> {
                         // The caller may have completed the future, as completeOnTimeout does.
                         if (failure != null || lock == null || !lock.equals(confirmed)) {
@@ -143,7 +143,7 @@ public final class LockBuilder {
         private CompletableFuture<Optional<Lock>> step() {
             CompletableFuture<Lock> granted = grant;
             if (granted == null || granted.isCompletedExceptionally()) {
-                granted = Cancellation.compose(releaseUnknownLease(), ignored -> request());
+                granted = Cancellation.compose(releaseUnknownLease(), _ -> request());
             }
             return Cancellation.map(
                     Cancellation.compose(granted, this::confirmOrDiscard),
@@ -230,7 +230,7 @@ public final class LockBuilder {
         private synchronized void cleanUp() {
             isAbandoned = true;
             CompletableFuture<Lock> granted = grant;
-            var unused =
+            var _ =
                     granted == null
                             ? releaseUnknownLease()
                             : granted.thenCompose(Lock::release)

@@ -112,8 +112,7 @@ public final class MapBucket {
                                             ? CompletableFuture.completedFuture(null)
                                             : send(client, key, update);
                             return Cancellation.accept(
-                                    sent,
-                                    ignored -> client.failIfPartialIsRejected(read.isPartial()));
+                                    sent, _ -> client.failIfPartialIsRejected(read.isPartial()));
                         }));
     }
 

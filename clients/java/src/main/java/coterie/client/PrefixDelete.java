@@ -55,7 +55,7 @@ final class PrefixDelete {
     private void deletePage() {
         CompletableFuture<Response> page = send.apply(Request.of("DELETE", cursor.target()));
         Cancellation.propagate(result, page);
-        var unused =
+        var _ =
                 page.thenAccept(this::onResponse)
                         .exceptionally(failure -> {
                             result.completeExceptionally(failure);

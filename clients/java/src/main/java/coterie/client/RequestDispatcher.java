@@ -106,7 +106,7 @@ final class RequestDispatcher {
         CompletableFuture<Response> result =
                 new Call(this, request, timeout, plan, resends).start(mayBlock);
         if (nodes.routing().isDirect()) {
-            var unused =
+            var _ =
                     result.thenAccept(
                             response -> discovery.onResponse(request, plan.routeBy(), response));
         }

@@ -99,7 +99,7 @@ public final class Response {
                     @Override
                     public int read(byte[] bytes, int from, int length) throws IOException {
                         CompletableFuture<Boolean> read = new CompletableFuture<>();
-                        var unused =
+                        var _ =
                                 read.completeOnTimeout(
                                                 false, timeout.toMillis(), TimeUnit.MILLISECONDS)
                                         .thenAccept(isInTime -> {

@@ -47,7 +47,7 @@ final class RetryPauses {
                             ThreadLocalRandom.current().nextLong(8L << Math.min(conflicts, 7));
                     return Cancellation.compose(
                             Threads.pause(Duration.ofMillis(millis)),
-                            ignored -> retryConflicts(attempt, conflicts + 1));
+                            _ -> retryConflicts(attempt, conflicts + 1));
                 });
     }
 
@@ -103,7 +103,7 @@ final class RetryPauses {
                                     ThreadLocalRandom.current().nextLong(500, 1_000));
                     return Cancellation.compose(
                             Threads.pause(Duration.ofMillis(millis)),
-                            ignored -> restart(call, unknown, sinceNanos));
+                            _ -> restart(call, unknown, sinceNanos));
                 });
     }
 

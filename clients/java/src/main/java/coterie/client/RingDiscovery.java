@@ -50,14 +50,14 @@ final class RingDiscovery {
                 && KeyPlacement.partitionOf(routeBy, 1) == 0
                 && !isRunning.getAndSet(true)) {
             String authorization = request.headers().get("Authorization");
-            var unused =
+            var _ =
                     CompletableFuture.runAsync(this::requireNoProxy, Threads::runCallback)
-                            .thenCompose(ignored -> nodes.findRegion())
-                            .thenCompose(ignored -> get("/v1/cluster", authorization))
+                            .thenCompose(_ -> nodes.findRegion())
+                            .thenCompose(_ -> get("/v1/cluster", authorization))
                             .thenCompose(cluster ->
                                     fetchRing(cluster, authorization)
                                             .thenRun(() -> publish(cluster)))
-                            .whenComplete((ignored, failure) -> finish(failure));
+                            .whenComplete((_, failure) -> finish(failure));
         }
     }
 

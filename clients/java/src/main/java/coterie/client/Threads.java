@@ -117,10 +117,10 @@ final class Threads {
     /** Like {@link #schedule}, but frees the task at once if {@code ended} completes first. */
     static void scheduleUnless(CompletableFuture<?> ended, Duration delay, Runnable task) {
         CompletableFuture<Void> due = new CompletableFuture<>();
-        var unused = due.thenRun(task);
+        var _ = due.thenRun(task);
         Cancellation.propagate(ended, due);
         Future<?> timer = schedule(delay, () -> due.complete(null));
-        unused = due.whenComplete((ignored, failure) -> timer.cancel(false));
+        var _ = due.whenComplete((_, _) -> timer.cancel(false));
     }
 
     /** Completes after a delay, on a callback thread. */

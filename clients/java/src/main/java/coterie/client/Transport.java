@@ -243,7 +243,7 @@ final class Transport {
     @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
     void failOnClose(CompletableFuture<?> wait) {
         waits.add(wait);
-        var unused = wait.whenComplete((value, failure) -> waits.remove(wait));
+        var _ = wait.whenComplete((value, failure) -> waits.remove(wait));
         if (isClosed()) {
             fail(wait);
         }

@@ -82,7 +82,7 @@ final class WaitingCall<T> {
             Supplier<CompletableFuture<Optional<T>>> step,
             int failures) {
         Cancellation.propagate(result, current);
-        var unused =
+        var _ =
                 current.whenComplete((value, failure) -> {
                     if (failure != null) {
                         onFailure(failure, step, failures);
@@ -97,10 +97,7 @@ final class WaitingCall<T> {
     private void runAfter(
             Duration pause, Supplier<CompletableFuture<Optional<T>>> step, int failures) {
         if (!result.isDone()) {
-            await(
-                    Cancellation.compose(Threads.pause(pause), ignored -> step.get()),
-                    step,
-                    failures);
+            await(Cancellation.compose(Threads.pause(pause), _ -> step.get()), step, failures);
         }
     }
 

@@ -104,7 +104,7 @@ class ClientDispatchTest {
                         .timeout(Duration.ofMinutes(5))
                         .build()) {
             for (int i = 0; i < 40; i++) {
-                var unused = client.send(READ).thenRun(heldOrDone::release);
+                var _ = client.send(READ).thenRun(heldOrDone::release);
             }
             for (int i = 0; i < 40 && held.get() < 4; i++) {
                 heldOrDone.acquireUninterruptibly();

@@ -91,7 +91,7 @@ class WaitingTest {
         node.respondWith("200 {'token':1}", "503", LOCKED, "403");
         var acquired = client.lock("l").ttl(Duration.ofSeconds(1)).waitUpTo(HOUR).acquire();
         // The grant arrives when its first renewal is due.
-        var unused = node.resumed.completeOnTimeout(null, 400, TimeUnit.MILLISECONDS);
+        var _ = node.resumed.completeOnTimeout(null, 400, TimeUnit.MILLISECONDS);
         assertThatThrownBy(acquired::join).hasMessageContaining("403");
         assertThat(node.received)
                 .extracting(request -> request.line().split(" ", -1)[0])

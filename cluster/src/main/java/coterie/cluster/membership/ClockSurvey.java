@@ -87,6 +87,6 @@ final class ClockSurvey {
                     .findFirst()
                     .ifPresent(eligible::add);
         }
-        return eligible;
+        return List.copyOf(eligible);
     }
 }

@@ -114,7 +114,7 @@ final class LeaseGrantor {
                                     clusterMillis,
                                     majorityMillis)));
         });
-        return grants;
+        return List.copyOf(grants);
     }
 
     private SortedMap<NodeId, PendingReport> takeReportsReceivedBy(long nanos) {

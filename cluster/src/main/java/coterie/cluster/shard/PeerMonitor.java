@@ -138,7 +138,12 @@ public final class PeerMonitor {
 
     private long cost(NodeId member, long now) {
         long cost =
-                availabilityOf(member).compareTo(Availability.AVAILABLE) * REPLY_LOST_AFTER_NANOS;
+                switch (availabilityOf(member)) {
+                    case AVAILABLE -> 0;
+                    case DEGRADED -> REPLY_LOST_AFTER_NANOS;
+                    case UNRESPONSIVE -> 2 * REPLY_LOST_AFTER_NANOS;
+                    case DOWN -> 3 * REPLY_LOST_AFTER_NANOS;
+                };
         if (member.equals(node.self())) {
             return cost;
         }

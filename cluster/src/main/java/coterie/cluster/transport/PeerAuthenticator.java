@@ -16,6 +16,7 @@ import java.security.GeneralSecurityException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -235,7 +236,7 @@ public final class PeerAuthenticator {
         } catch (CertificateParsingException _) {
             return Set.of();
         }
-        return names;
+        return Collections.unmodifiableSet(names);
     }
 
     /** The most specific CN of a certificate's subject, or an empty string if it has none. */

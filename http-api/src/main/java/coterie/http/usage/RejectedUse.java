@@ -13,6 +13,8 @@ public final class RejectedUse {
     private RejectedUse() {}
 
     /**
+     * Describes a request that was rejected before its route ran.
+     *
      * @param isAuthorized false keeps the path out of the result, so that a caller without access
      *     cannot create rows
      */

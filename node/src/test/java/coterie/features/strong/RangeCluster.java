@@ -270,7 +270,7 @@ public final class RangeCluster {
                                     request.kind(),
                                     request.timeoutNanos());
         }
-        return values;
+        return List.copyOf(values);
     }
 
     /**

@@ -22,6 +22,8 @@ public interface RequestObserver {
             GetRequest request, QuorumSpec quorum, BucketProperties bucket);
 
     /**
+     * Sees a write before any replica has it.
+     *
      * @param memberCount the length of the key's preference list
      */
     void onWrite(PutRequest request, QuorumSpec quorum, BucketProperties bucket, int memberCount);

@@ -5,6 +5,7 @@ import coterie.cluster.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.MissedChanges;
 import coterie.ring.PartitionId;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -59,7 +60,7 @@ public final class MissedChangeRepair {
         }
         Set<PartitionId> due = new TreeSet<>(partitions);
         due.retainAll(uncompared);
-        return due;
+        return Collections.unmodifiableSet(due);
     }
 
     private void poll() {

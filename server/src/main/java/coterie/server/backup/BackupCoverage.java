@@ -110,7 +110,7 @@ final class BackupCoverage {
                 descriptions.add(name + ": " + count + " partitions");
             }
         });
-        return descriptions;
+        return List.copyOf(descriptions);
     }
 
     private long countPartitions(Predicate<PartitionId> test) {

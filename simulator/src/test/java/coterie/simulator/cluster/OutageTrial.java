@@ -284,7 +284,7 @@ final class OutageTrial implements Interceptor {
                 batch.add(new Request(type, kind, key, healthyNodes().getLast(), 0));
             }
         }
-        return batch;
+        return List.copyOf(batch);
     }
 
     private Key newKey(String bucket, Predicate<Key> isSuitable) {

@@ -9,6 +9,7 @@ import coterie.cli.options.ClientOptions;
 import coterie.cli.records.ExportLine.ImportValue;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.PercentEncoding;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -147,7 +148,7 @@ public final class WholeKeyImport {
         if (value.expires()) {
             document.put("expiresAt", value.expiry());
         }
-        return document;
+        return Collections.unmodifiableMap(document);
     }
 
     static void writeStrong(ImportedLine.Target target, byte[] key, ImportValue value) {

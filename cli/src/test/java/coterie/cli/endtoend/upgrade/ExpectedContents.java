@@ -120,7 +120,7 @@ final class ExpectedContents {
                 digests.add(digest(CANONICAL_JSON_WRITER.writeValueAsBytes(fields)));
             }
         }
-        return digests;
+        return List.copyOf(digests);
     }
 
     /** Sends to the nodes in rotation, and retries while the cluster is still starting. */

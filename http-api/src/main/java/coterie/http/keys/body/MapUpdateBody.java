@@ -56,6 +56,8 @@ public final class MapUpdateBody {
     }
 
     /**
+     * Parses an update of a map.
+     *
      * @param maxBytes the maximum size of the map
      * @throws RequestRejectedException naming what is wrong
      */

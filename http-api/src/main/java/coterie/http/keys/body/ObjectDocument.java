@@ -63,6 +63,8 @@ public final class ObjectDocument {
     }
 
     /**
+     * Renders a key with its context and siblings.
+     *
      * @param siblings the client's view of the stored ones
      */
     public static byte[] toJson(Key key, String token, Siblings stored, Siblings siblings) {
@@ -189,6 +191,8 @@ public final class ObjectDocument {
     }
 
     /**
+     * Writes the siblings that a client may see.
+     *
      * @param isOneLine whether the output must be a single line; a JSON value that fails {@link
      *     #canEmbedInOneLine} is then written as Base64
      */

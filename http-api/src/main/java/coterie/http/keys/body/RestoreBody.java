@@ -64,6 +64,8 @@ public final class RestoreBody {
     }
 
     /**
+     * Parses a record that is to be restored.
+     *
      * @throws RequestRejectedException naming what is wrong
      */
     public static KeyWrite parse(byte[] json, int maxValueBytes) {

@@ -34,6 +34,8 @@ public final class IndexLookups implements UpcomingReads {
     }
 
     /**
+     * Notes the next entry of the index that the scan has taken.
+     *
      * @param remaining how many further entries the scan expects to take
      */
     public void onEntry(byte[] entry, int remaining) {

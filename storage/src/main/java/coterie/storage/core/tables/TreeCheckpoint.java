@@ -83,7 +83,7 @@ public record TreeCheckpoint(CommitMarker base, int number, long commit, List<Pa
     private static final int CHUNK_BYTES = 4_064;
 
     /** A key that cannot collide with a partition number. */
-    public static final byte[] MARKER_KEY = {-1, -1};
+    static final byte[] MARKER_KEY = {-1, -1};
 
     private static final int CHANGES_KEY_PREFIX = 0xfffe;
 
@@ -97,7 +97,8 @@ public record TreeCheckpoint(CommitMarker base, int number, long commit, List<Pa
     public record CommitMarker(long runId, long commit) {
 
         /** Null if the row is missing or corrupt. */
-        public static @Nullable CommitMarker decode(@Nullable ByteBuffer row) {
+        public static @Nullable CommitMarker read(SortedMap<byte[], ByteBuffer> rows) {
+            ByteBuffer row = rows.get(MARKER_KEY);
             try {
                 Input in = row == null ? null : new Input(RegisterRowCodec.decode(row));
                 return in == null ? null : new CommitMarker(in.u64(), in.u64());

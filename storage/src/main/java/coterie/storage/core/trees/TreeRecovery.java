@@ -96,7 +96,7 @@ public final class TreeRecovery {
     /** To be called before any entry of the log is replayed into the tables. */
     public void recoverAfterCrash(ShardState storedState, LogTail tail) throws IOException {
         SortedMap<byte[], ByteBuffer> rows = tables.readTrees();
-        CommitMarker marker = CommitMarker.decode(rows.get(TreeCheckpoint.MARKER_KEY));
+        CommitMarker marker = CommitMarker.read(rows);
         if (marker == null || marker.runId() != storedState.runId() || tail.hasGap()) {
             return;
         }
