@@ -19,7 +19,6 @@ import coterie.benchmarks.load.workload.Variant;
 import coterie.benchmarks.quorums.QuorumsCommand;
 import coterie.cli.command.Subcommand;
 import coterie.cli.command.ToolCommands;
-import coterie.simulator.command.ProtocolsCommand;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

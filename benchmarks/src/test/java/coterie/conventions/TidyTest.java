@@ -23,6 +23,9 @@ class TidyTest {
     private static final int MAX_CYCLE_FILES = 15;
     private static final int MAX_PACKAGE_FILES = 35;
 
+    private static final String CORE_SOURCES =
+            "(ring|consensus|storage|cluster|replication|features|node|simulator)/src/.*";
+
     private static final List<Source> SOURCES = Source.parse(Repository.sources());
 
     @Test
@@ -117,9 +120,7 @@ class TidyTest {
         assertThat(
                         SOURCES.stream()
                                 .filter(source ->
-                                        source.path()
-                                                        .matches(
-                                                                "(ring|consensus|storage|cluster|replication|features|node|simulator)/src/.*")
+                                        source.path().matches(CORE_SOURCES)
                                                 && !source.path().matches(".*/(lmdb|transport)/.*"))
                                 .flatMap(source -> source.synchronizedBlocks().stream()))
                 .isEmpty();

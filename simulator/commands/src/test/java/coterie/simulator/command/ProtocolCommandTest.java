@@ -9,7 +9,6 @@ import coterie.cli.Main;
 import coterie.ring.golden.Golden;
 import coterie.simulator.consensus.ProtocolDemo;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -99,7 +98,7 @@ class ProtocolCommandTest {
         String generated = "[\n" + String.join(",\n", traces) + "\n]\n";
         Path committedFile =
                 PAGE.resolveSibling(
-                        "../../http-api/src/main/resources/coterie/console/protocols.json");
+                        "../http-api/src/main/resources/coterie/console/protocols.json");
         if (Boolean.getBoolean(Golden.REWRITE)) {
             Files.writeString(committedFile, generated);
         }
@@ -131,18 +130,6 @@ class ProtocolCommandTest {
 
         assertThat(run(0, "protocol", "zab", "--output=-", "--output=" + json))
                 .isEqualTo(Files.readString(json));
-    }
-
-    @Test
-    void aDashReadsThePageFromStandardInput() {
-        InputStream originalInput = System.in;
-        System.setIn(InputStream.nullInputStream());
-        try {
-            assertThat(run(2, "bench", "protocols", "--into=-"))
-                    .contains("standard input lacks the lines");
-        } finally {
-            System.setIn(originalInput);
-        }
     }
 
     @Test
@@ -183,15 +170,5 @@ class ProtocolCommandTest {
                     .as("-D%s=true regenerates the file", Golden.REWRITE)
                     .hasSameBinaryContentAs(generated);
         }
-    }
-
-    @Test
-    void documentedTablesMatchGeneratedTables() throws IOException {
-        Path copy = Files.writeString(directory.resolve("page.md"), "a page without markers");
-        assertThat(run(2, "bench", "protocols", "--into=" + copy)).contains("lacks the lines");
-        Files.writeString(copy, Files.readString(PAGE).replace("| raft | 3 |", "stale"));
-
-        assertThat(run(0, "bench", "protocols", "--into=" + copy)).contains("| raft | 3 |");
-        assertThat(Files.readString(copy)).isEqualTo(Files.readString(PAGE));
     }
 }

@@ -1,4 +1,4 @@
-package coterie.simulator.command;
+package coterie.benchmarks;
 
 import coterie.cli.command.StandardStream;
 import coterie.config.FileProblem;
