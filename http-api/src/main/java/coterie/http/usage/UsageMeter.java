@@ -164,11 +164,16 @@ public final class UsageMeter {
         long bytes = use.kind() == Kind.WRITE ? use.writtenBytes() : outcome.readBytes();
         long micros = use.kind() == Kind.WAIT ? 0 : TimeUnit.NANOSECONDS.toMicros(outcome.nanos());
         int failures = outcome.hasFailed() ? 1 : 0;
-        Counts counts = countsOf(labelOf(use, caller));
+        Label label = labelOf(use, caller);
+        Counts counts = rows.get(label);
+        if (counts == null) {
+            counts = countInNewRow(label, failures, bytes, micros);
+        } else {
+            counts.add(1, failures, bytes, micros);
+        }
         if (use.hasOwnQuorum() && !counts.hasOwnQuorum) {
             counts.hasOwnQuorum = true;
         }
-        counts.add(1, failures, bytes, micros);
         Map<Kind, Counts> metrics = exported.get(use.bucket());
         if (metrics != null) {
             Objects.requireNonNull(metrics.get(use.kind())).add(1, failures, bytes, micros);
@@ -176,13 +181,12 @@ public final class UsageMeter {
         keys.record(use, bytes, outcome.siblings());
     }
 
-    private Counts countsOf(Label label) {
-        Counts counts = rows.get(label);
-        return counts == null ? addRow(label) : counts;
-    }
-
-    private synchronized Counts addRow(Label label) {
-        if (rows.size() >= MAX_ROWS) {
+    /**
+     * A new row has no weight, so another thread would evict it first. Its first request is
+     * therefore counted under the lock, or it could miss both the row and the evicted counts.
+     */
+    private synchronized Counts countInNewRow(Label label, int failures, long bytes, long micros) {
+        if (rows.size() >= MAX_ROWS && !rows.containsKey(label)) {
             rows.values().forEach(Counts::reweigh);
             rows.entrySet().stream()
                     .sorted(Comparator.comparingDouble(row -> row.getValue().weight))
@@ -190,7 +194,9 @@ public final class UsageMeter {
                     .toList()
                     .forEach(row -> evict(row.getKey(), row.getValue()));
         }
-        return rows.computeIfAbsent(label, _ -> new Counts());
+        Counts counts = rows.computeIfAbsent(label, _ -> new Counts());
+        counts.add(1, failures, bytes, micros);
+        return counts;
     }
 
     private static Label labelOf(Use use, String caller) {

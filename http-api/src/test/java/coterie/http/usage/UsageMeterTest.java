@@ -20,6 +20,7 @@ import coterie.ring.Key;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -102,6 +103,15 @@ class UsageMeterTest {
                 .filteredOn(row -> String.valueOf(row.bucket()).startsWith("busy"))
                 .hasSize(100)
                 .allMatch(row -> row.requests() == 1_000);
+    }
+
+    @Test
+    void aRowIsNotEvictedBeforeItsFirstRequestIsCounted() {
+        IntStream.range(0, 400_000)
+                .parallel()
+                .forEach(i -> meter.record(write("invented" + i), "shop", OK));
+
+        assertThat(usage().rows().stream().mapToLong(Usage.Row::requests).sum()).isEqualTo(400_000);
     }
 
     @Test
