@@ -184,6 +184,23 @@ class ModulesTest {
                 .check(productionClasses);
     }
 
+    /** The registers of strong keys are in the module cluster only because its messages are. */
+    @Test
+    void dynamoCoreAndMembershipDoNotDependOnRegisters() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(
+                        "coterie.replication..",
+                        "coterie.cluster.membership..",
+                        "coterie.cluster.metadata",
+                        "coterie.cluster.gossip",
+                        "coterie.cluster.paxos")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("coterie.cluster.register..")
+                .check(productionClasses);
+    }
+
     @Test
     void everyModuleDependsOnlyOnModulesBelowIt() {
         List<String> modules = Repository.MODULES;
