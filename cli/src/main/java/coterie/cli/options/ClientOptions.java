@@ -34,7 +34,7 @@ public final class ClientOptions {
 
     private static final String DEFAULT_URL = "http://127.0.0.1:8101";
     private static final int MAX_PORT = 65_535;
-    private static final String QUORUM_HELP =
+    public static final String QUORUM_HELP =
             "strict: only primaries count; local: only those of the node's region; sloppy: fallback"
                     + " nodes count too (default: the bucket's quorum)";
     private static final String SESSION_HELP =

@@ -59,7 +59,7 @@ public final class ExportCommand implements Subcommand {
             "\nThe export is incomplete. A lower --r may succeed, but can miss keys.";
 
     private static final List<String> BUCKET_OPTIONS =
-            List.of("--prefix", "--strong", "--r", "--timeout-ms", "--allow-missing");
+            List.of("--prefix", "--strong", "--r", "--quorum", "--timeout-ms", "--allow-missing");
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -82,10 +82,14 @@ public final class ExportCommand implements Subcommand {
                             + " 'import --table' reads")
     private boolean isTable;
 
+    @Option(names = "--quorum", paramLabel = "KIND", description = ClientOptions.QUORUM_HELP)
+    private @Nullable String quorum;
+
     @Option(
             names = "--allow-missing",
             description =
-                    "succeed although a region is unreachable, whose recent writes are missing")
+                    "succeed with a warning if the strong keys have no majority, or if a region is"
+                            + " unreachable, whose recent writes are then missing")
     private boolean allowsMissing;
 
     @Override
@@ -130,7 +134,9 @@ public final class ExportCommand implements Subcommand {
     private long printOrdinaryKeys(ApiClient api) {
         ApiClient reader = readerOfOrdinaryKeys(api);
         try {
-            return print(reader, KeySpacePath.ORDINARY);
+            return print(
+                    quorum == null ? reader : reader.withHeader("Coterie-Quorum", quorum),
+                    KeySpacePath.ORDINARY);
         } catch (ProblemException e) {
             throw e.hasCode("quorum-not-met") ? e.withSuffix(LOWER_R_ADVICE) : e;
         }
@@ -140,12 +146,18 @@ public final class ExportCommand implements Subcommand {
         try {
             return print(api, KeySpacePath.STRONG);
         } catch (ProblemException e) {
-            if (allowsMissing && !pages.warning().missingRegions().isEmpty()) {
+            boolean isUnavailable =
+                    e.hasCode("quorum-not-met")
+                            || e.hasCode("not-ready")
+                            || !pages.warning().missingRegions().isEmpty();
+            if (allowsMissing && isUnavailable) {
                 System.err.println(
                         "coterie: warning: the export lacks strong keys: " + e.getMessage());
                 return 0;
             }
-            throw e.withSuffix("\nThe export lacks strong keys, if the bucket has any.");
+            throw e.withSuffix(
+                    "\nThe export lacks strong keys, if the bucket has any."
+                            + (isUnavailable ? " --allow-missing accepts this." : ""));
         }
     }
 

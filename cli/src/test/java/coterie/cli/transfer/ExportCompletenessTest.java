@@ -154,7 +154,43 @@ class ExportCompletenessTest {
             CliResult export = cluster.run(0, "export", "b", "--timeout-ms=1000");
 
             assertThat(export.status()).isEqualTo(1);
-            assertThat(export.err()).contains("lacks strong keys");
+            assertThat(export.err()).contains("lacks strong keys", "--allow-missing");
+        }
+    }
+
+    @Test
+    void theLastSurvivorExportsItsOrdinaryKeysOnRequest() throws Exception {
+        SettingSources shortLease =
+                new SettingSources()
+                        .flag(Setting.PROBE_INTERVAL, "200ms")
+                        .flag(Setting.RING_LEASE, "2s");
+        try (EmbeddedCluster cluster =
+                new EmbeddedCluster(directory, 3, shortLease).awaitClusterId()) {
+            cluster.awaitSafe();
+            cluster.run(0, "put", "b", "k", "tea", "--w=3").assertSuccess();
+            cluster.run(0, "put", "--strong", "other", "k", "milk").assertSuccess();
+            cluster.stop(1);
+            cluster.stop(2);
+            await(
+                    "the ring lease has expired",
+                    () ->
+                            cluster.run(0, "export", "b", "--r=1", "--timeout-ms=1000")
+                                    .err()
+                                    .contains("--quorum sloppy"));
+
+            CliResult export =
+                    cluster.run(
+                            0,
+                            "export",
+                            "b",
+                            "--r=1",
+                            "--quorum=sloppy",
+                            "--allow-missing",
+                            "--timeout-ms=1000");
+
+            assertThat(export.status()).as(export.err()).isZero();
+            assertThat(export.out()).contains("\"key\":\"k\"");
+            assertThat(export.err()).contains("warning: the export lacks strong keys");
         }
     }
 

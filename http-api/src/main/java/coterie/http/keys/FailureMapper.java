@@ -63,7 +63,8 @@ final class FailureMapper {
                 + (noLease.unreachableVoters().isEmpty()
                         ? "a majority of the voters"
                         : "the voters " + noLease.unreachableVoters())
-                + ": restore a majority, try another node, or use a sloppy quorum";
+                + ": restore a majority, try another node, or use a sloppy quorum with"
+                + " 'Coterie-Quorum: sloppy' or --quorum sloppy";
     }
 
     /**
