@@ -61,15 +61,25 @@ class HostHeaderTest {
             assertThat(get(ports.getFirst(), "db.Example.:80")).startsWith("HTTP/1.1 200");
             assertThat(get(ports.getFirst(), "page.db.example"))
                     .startsWith("HTTP/1.1 " + otherStatus);
+            assertThat(get(ports.getFirst(), "/health/ready", "alias.example"))
+                    .startsWith("HTTP/1.1 200");
+            if (otherStatus == 403) {
+                assertThat(get(ports.getFirst(), "/health/live/../../v1/node", "alias.example"))
+                        .startsWith("HTTP/1.1 4");
+            }
         } finally {
             server.stop();
         }
     }
 
     private static String get(int port, String host) throws Exception {
+        return get(port, "/v1/node", host);
+    }
+
+    private static String get(int port, String path, String host) throws Exception {
         try (Socket socket = new Socket(InetAddress.ofLiteral("127.0.0.1"), port)) {
             String request =
-                    "GET /v1/node HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n";
+                    "GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(US_ASCII));
             return new String(socket.getInputStream().readAllBytes(), US_ASCII);
         }

@@ -70,12 +70,22 @@ public final class RequestFilter {
         }
     }
 
-    /** Over TLS, a browser compares the page's name with the certificate. */
+    /**
+     * Over TLS, a browser compares the page's name with the certificate. The health routes are
+     * exempt, because load balancers call them under any name, and they never need a token.
+     */
     private boolean needsHostCheck(HttpExchange exchange) {
         return hosts.isUnconditional()
                 || (!exchange.request().isSSL()
                         && authentication.mayBeAnonymous(exchange)
+                        && !isHealthCheck(exchange.request().uri())
                         && !proxies.contains(exchange.request().connection().remoteAddress()));
+    }
+
+    private static boolean isHealthCheck(String uri) {
+        return uri.equals("/health/live")
+                || uri.equals("/health/ready")
+                || uri.startsWith("/health/ready?");
     }
 
     private void serveIfAllowed(
