@@ -63,6 +63,8 @@ public record Configuration(NodeIdentity identity, Settings settings, List<Strin
                       (umask 077; openssl rand -hex 32 >root-token)
                     Then add --root-token-file root-token. Clients will need an access token, for example:
                       coterie token create ops --role admin --token-file root-token
+                    If a running cluster has clients without tokens, first keep them working with:
+                      coterie token create anonymous --role admin
                     To leave the node open to everyone who can reach it, add --insecure instead.\
                     """);
         }

@@ -104,14 +104,22 @@ final class Readiness {
                     .formatted(witnesses, node.self());
         }
         List<NodeId> absent = absentMembers();
-        return ("the cluster's version is %s, and this release serves only from %s on."
-                        + " Start all members with this release%s. With upgrade.hold, then run"
-                        + " 'coterie upgrade --finalize'. Until then, the old release can"
-                        + " still use the data directories")
-                .formatted(
-                        node.metadata().version().label(),
-                        ClusterVersion.PREVIOUS.label(),
-                        absent.isEmpty() ? "" : " (it cannot reach " + absent + ")");
+        String cause =
+                "the cluster's version is %s, and this release serves only from %s on. "
+                        .formatted(
+                                node.metadata().version().label(), ClusterVersion.PREVIOUS.label());
+        // Members of the previous release still serve, and would stop if they were upgraded now.
+        if (absent.isEmpty()
+                && transport.peers().stream().anyMatch(peer -> !peer.runsLatestVersion())) {
+            return cause
+                    + "Before you upgrade another member, run 'coterie upgrade --finalize'"
+                    + " against this node, and then continue the rolling upgrade";
+        }
+        return cause
+                + ("Start all members with this release%s. With upgrade.hold, then run"
+                                + " 'coterie upgrade --finalize'. Until then, the old release can"
+                                + " still use the data directories")
+                        .formatted(absent.isEmpty() ? "" : " (it cannot reach " + absent + ")");
     }
 
     /**

@@ -8,6 +8,7 @@ import coterie.cli.options.ClientOptions;
 import coterie.cli.output.StandardOutput;
 import coterie.cli.output.UpgradeText;
 import coterie.cluster.metadata.ClusterVersion;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,6 +42,8 @@ public final class UpgradeCommand implements Subcommand {
     public Integer call() {
         ApiClient api = client.client();
         JsonNode upgrade = api.getJson(PATH);
+        // Once the upgrade is final, the node no longer knows which buckets it has changed.
+        List<String> changedBuckets = UpgradeText.changedBuckets(upgrade);
         if (makesFinal) {
             // A node that is not upgraded yet would report its own version as final.
             String nodeVersion = upgrade.path("nodeVersion").asText();
@@ -56,7 +59,7 @@ public final class UpgradeCommand implements Subcommand {
         }
         try (StandardOutput console = new StandardOutput()) {
             console.line(UpgradeText.of(upgrade));
-            UpgradeText.changedBuckets(upgrade).forEach(console::line);
+            changedBuckets.forEach(console::line);
         }
         return 0;
     }

@@ -92,8 +92,16 @@ class UpgradeCommandTest {
                     .contains("--quorum sloppy' afterwards", "--quorum local' beforehand");
             assertThat(quorums(api)).containsExactly("sloppy", "sloppy", "sloppy");
 
-            await("it is final", () -> cluster.run(0, "upgrade", "--finalize").status() == 0);
+            StringBuilder printed = new StringBuilder();
+            await(
+                    "it is final",
+                    () -> {
+                        CliResult result = cluster.run(0, "upgrade", "--finalize");
+                        printed.append(result.out());
+                        return result.status() == 0;
+                    });
 
+            assertThat(printed).contains("to strict:\n  all buckets without properties\n  carts\n");
             assertThat(quorums(api)).containsExactly("strict", "strict", "sloppy");
             assertThat(api.getJson(UPGRADE).has("becomingStrict")).isFalse();
             assertThat(cluster.run(0, "upgrade").assertSuccess())

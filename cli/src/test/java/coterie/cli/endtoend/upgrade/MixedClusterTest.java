@@ -159,6 +159,7 @@ class MixedClusterTest {
             cluster.startAll();
             relaunch(cluster, 0, null);
             cluster.awaitNotReady(0, "the cluster's version is 0.8");
+            cluster.awaitNotReady(0, "then continue the rolling upgrade");
             assertAllKeysReadableAt(cluster, 1, 2);
 
             await(
