@@ -16,7 +16,7 @@ import org.openjdk.jmh.runner.options.VerboseMode;
 @Tag("long")
 @Tag("tools")
 class MicroBenchmarksTest {
-    private static final int BENCHMARKS_WITH_PARAMETERS = 4 + 3 * 3 + 2 * 2 + 4 * 2 + 2 * 2 + 2;
+    private static final int BENCHMARKS_WITH_PARAMETERS = 4 + 3 * 3 + 2 * 2 + 4 * 2 + 2 + 2;
 
     @Test
     void everyMicroBenchmarkRuns() throws RunnerException {

@@ -59,7 +59,7 @@ class SampleTest {
         Path reports = project.resolve("target/surefire-reports");
         assertThat(reports.resolve("TEST-coterie.ycsb.WorkloadsTest.xml"))
                 .content(UTF_8)
-                .contains("tests=\"14\"", "skipped=\"0\"");
+                .contains("tests=\"15\"", "skipped=\"0\"");
         assertThat(reports.resolve("TEST-coterie.ycsb.CoterieDBTest.xml"))
                 .content(UTF_8)
                 .contains("skipped=\"0\"");
