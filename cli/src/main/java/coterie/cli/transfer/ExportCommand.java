@@ -223,6 +223,14 @@ public final class ExportCommand implements Subcommand {
         }
         regions.unreachable().forEach(pages.warning()::addMissingRegion);
         if (regions.unreachable().isEmpty()) {
+            if (!allowsMissing
+                    && ("local".equalsIgnoreCase(quorum) || "sloppy".equalsIgnoreCase(quorum))) {
+                throw new ProblemException(
+                        "not-exported: --quorum "
+                                + quorum
+                                + " reads only this region, and can miss the recent"
+                                + " writes of the others; omit it. --allow-missing accepts this");
+            }
             // After a network partition, hints are still carrying writes between the regions.
             reportHints(api);
         }

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -39,6 +40,7 @@ class UnreachableRegionTest {
 
     @TempDir private static Path data;
     @AutoClose private static EmbeddedCluster cluster;
+    private static List<CliResult> oneRegionWhileConnected;
 
     @BeforeAll
     static void cutTheLink() throws Exception {
@@ -55,6 +57,10 @@ class UnreachableRegionTest {
 
         cluster.run(EAST, "put", "--strong", "stock", "k", "v").assertSuccess();
         TestTables.create(cluster.api(EAST), "items", 2);
+        oneRegionWhileConnected =
+                Stream.of("local", "sloppy")
+                        .map(kind -> cluster.run(HOME, "export", "orders@", "--quorum=" + kind))
+                        .toList();
         cluster.localCluster()
                 .isolate(Set.of(new NodeId("n4"), new NodeId("n5"), new NodeId("n6")));
         for (int node : List.of(HOME, EAST)) {
@@ -77,6 +83,16 @@ class UnreachableRegionTest {
 
     private static String otherRegion(int node) {
         return node == HOME ? "east" : "home";
+    }
+
+    @Test
+    void anExportThatSkipsAReachableRegionNeedsConsent() {
+        assertThat(oneRegionWhileConnected)
+                .hasSize(2)
+                .allSatisfy(export -> {
+                    assertThat(export.err()).contains("only this region", "--allow-missing");
+                    assertThat(export.status()).isEqualTo(1);
+                });
     }
 
     @ParameterizedTest
