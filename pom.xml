@@ -6,7 +6,7 @@
 
     <groupId>io.coterie</groupId>
     <artifactId>coterie</artifactId>
-    <version>0.10.0-SNAPSHOT</version>
+    <version>0.11.0-SNAPSHOT</version>
     <packaging>pom</packaging>
 
     <name>Coterie</name>

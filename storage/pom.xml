@@ -6,7 +6,7 @@
     <parent>
         <groupId>io.coterie</groupId>
         <artifactId>coterie</artifactId>
-        <version>0.10.0-SNAPSHOT</version>
+        <version>0.11.0-SNAPSHOT</version>
     </parent>
     <artifactId>coterie-storage</artifactId>
     <name>Coterie storage</name>

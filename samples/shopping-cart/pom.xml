@@ -6,7 +6,7 @@
     <version>1.0</version>
 
     <properties>
-        <coterie.version>0.10.0-SNAPSHOT</coterie.version>
+        <coterie.version>0.11.0-SNAPSHOT</coterie.version>
         <junit.version>6.1.3</junit.version>
         <maven.compiler.release>25</maven.compiler.release>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

@@ -1,2 +1,2 @@
 /** @internal clients/check compares it with the project's version, and clients/build sets it. */
-export const VERSION = "0.10.0-SNAPSHOT";
+export const VERSION = "0.11.0-SNAPSHOT";
