@@ -165,8 +165,7 @@ class MapExpiryTest {
                         NOW_MILLIS,
                         LATER,
                         maxSingleIds,
-                        null,
-                        true));
+                        null));
 
         assertThat(a.siblings().visibleAt(SOON, false).values()).isEmpty();
     }
@@ -185,8 +184,7 @@ class MapExpiryTest {
                         b.clusterMillis,
                         b.clusterMillis,
                         256,
-                        null,
-                        true));
+                        null));
     }
 
     @ParameterizedTest
@@ -231,8 +229,7 @@ class MapExpiryTest {
                         NOW_MILLIS,
                         LATER,
                         256,
-                        null,
-                        true));
+                        null));
         a.clusterMillis = Value.NO_TIME;
         a.wallMillis = LATER;
         a.update(enabling("c"));

@@ -18,9 +18,13 @@ import coterie.storage.update.SiblingLimits;
 import coterie.storage.update.Update;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import coterie.storage.version.EntryLayout;
+import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +37,6 @@ public final class MapReplica implements DotSource {
     public long wallMillis = NOW_MILLIS;
     long clusterMillis = NOW_MILLIS;
     int maxSingleIds = 256;
-    public boolean recordsShares = true;
     private long incarnation;
     private long counter;
 
@@ -96,8 +99,7 @@ public final class MapReplica implements DotSource {
                         clusterMillis,
                         clusterMillis,
                         maxSingleIds,
-                        null,
-                        recordsShares));
+                        null));
     }
 
     /** Applies an update whose removals are based on this replica's current state. */
@@ -122,7 +124,7 @@ public final class MapReplica implements DotSource {
                         Value.NO_TIME,
                         false,
                         null,
-                        new RemovalPolicy(recordsShares, false)));
+                        RemovalPolicy.LOCAL));
     }
 
     Change restore(List<Value> values) {
@@ -148,6 +150,19 @@ public final class MapReplica implements DotSource {
 
     void replace(Siblings siblings) {
         current = new RecordLookup.Found(new StoredRecord(siblings, 3, actor(), true));
+    }
+
+    /** Rewrites the map as releases before 0.10.0 stored it. */
+    public void removeOrigins() {
+        List<Sibling> entries = new ArrayList<>(siblings().values());
+        entries.replaceAll(entry -> {
+            byte[] plain = EntryLayout.withoutOrigin(((Content) entry.value()).bytes());
+            return new Sibling(
+                    entry.dot(),
+                    entry.writtenAtMillis(),
+                    new Content(Content.MAP_ENTRY_TYPE, plain));
+        });
+        replace(Siblings.of(siblings().context(), entries));
     }
 
     @Nullable Actor actor() {

@@ -28,7 +28,6 @@ public final class MapWrites {
                 clusterMillis,
                 clusterMillis,
                 maxSingleIds,
-                null,
-                true);
+                null);
     }
 }

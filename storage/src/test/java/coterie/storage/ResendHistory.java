@@ -266,8 +266,7 @@ final class ResendHistory {
                     nowMillis,
                     nowMillis,
                     MapUpdate.MAX_ENTRIES,
-                    attempt,
-                    true);
+                    attempt);
         }
         Value value =
                 switch (request.kind) {

@@ -140,8 +140,7 @@ class ResendLawsTest {
                                             now,
                                             now,
                                             MapUpdate.MAX_ENTRIES,
-                                            new Attempt(7, number),
-                                            true)))
+                                            new Attempt(7, number))))
                     .isInstanceOf(Change.Store.class);
         }
     }

@@ -29,7 +29,7 @@ public sealed interface KeyWrite {
     /** Stores the siblings that a touch has read and changed. */
     record StoreTouched(Siblings siblings) implements KeyWrite {}
 
-    /** A {@link StoreTouched} with only dots and expiries. Requires cluster version 0.10. */
+    /** A {@link StoreTouched} with only dots and expiries. */
     record StoreTouchedDelta(SiblingsDelta delta) implements KeyWrite {}
 
     /**

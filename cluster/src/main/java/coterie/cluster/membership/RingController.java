@@ -220,7 +220,7 @@ public final class RingController {
         if (leader.equals(self) || !metadataLog.runsLatestVersion(leader)) {
             if (isUpgradeDue(state)) {
                 propose(new Command.Upgrade(ClusterVersion.LATEST, state.membership().epoch()));
-            } else if (metadataLog.mayMigrate()) {
+            } else if (metadataLog.mayMigrate() && !state.needsOperatorToUpgrade()) {
                 propose(new Command.Upgrade(ClusterVersion.PREVIOUS, state.membership().epoch()));
             }
         }

@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param credentials by name; while there are none, access is unrestricted
  * @param lease the length of ring leases
  * @param version the release whose features the cluster may use
- * @param isDrainingHints whether the upgrade to {@link ClusterVersion#V0_10} has begun, but writes
- *     that fallbacks have acknowledged may still be only in hints
+ * @param isSloppyByDefault whether the cluster still has the default quorum of the versions before
+ *     0.10. Only {@link Command.HintsDrained} ends that
  */
 public record ClusterMetadata(
         Membership membership,
@@ -54,7 +54,7 @@ public record ClusterMetadata(
         MemberDirectories directories,
         RangeLosses losses,
         ClusterVersion version,
-        boolean isDrainingHints) {
+        boolean isSloppyByDefault) {
     /** The maximum number of buckets with configured properties. */
     public static final int MAX_BUCKETS = 10_000;
 
@@ -99,7 +99,7 @@ public record ClusterMetadata(
         MemberDirectories directories = directories();
         RangeLosses losses = losses();
         ClusterVersion version = version();
-        boolean isDrainingHints = isDrainingHints();
+        boolean isSloppyByDefault = isSloppyByDefault();
 
         ClusterMetadata build() {
             return new ClusterMetadata(
@@ -113,7 +113,7 @@ public record ClusterMetadata(
                     directories,
                     losses,
                     version,
-                    isDrainingHints);
+                    isSloppyByDefault);
         }
     }
 
@@ -141,7 +141,7 @@ public record ClusterMetadata(
 
     /** The properties of a bucket that was never configured. */
     public BucketProperties defaults() {
-        return isStrictByDefault() ? BucketProperties.DEFAULT : BucketProperties.SLOPPY_DEFAULT;
+        return isSloppyByDefault ? BucketProperties.SLOPPY_DEFAULT : BucketProperties.DEFAULT;
     }
 
     /**
@@ -150,19 +150,27 @@ public record ClusterMetadata(
      * acknowledging writes, and the drain would prove nothing.
      */
     public BucketProperties bucketInEffect(String name) {
-        return isDrainingHints ? bucket(name).strictIfOverlapping() : bucket(name);
+        return isDrainingHints() ? bucket(name).strictIfOverlapping() : bucket(name);
     }
 
     /**
      * Before this, the default was sloppy, and a stored sloppy quorum may never have been chosen.
      */
     public boolean isStrictByDefault() {
-        return supports(ClusterVersion.V0_10) && !isDrainingHints;
+        return !isSloppyByDefault;
+    }
+
+    /**
+     * Whether the cluster is in the last step of its migration, in which writes that fallbacks have
+     * acknowledged may still be only in hints.
+     */
+    public boolean isDrainingHints() {
+        return isSloppyByDefault && !needsMigration();
     }
 
     /** Whether the upgrade to this build's version is complete. */
     public boolean isUpgradeFinal() {
-        return supports(ClusterVersion.LATEST) && !isDrainingHints;
+        return supports(ClusterVersion.LATEST) && !isSloppyByDefault;
     }
 
     /**
@@ -170,7 +178,7 @@ public record ClusterMetadata(
      * them, so the operator may want to choose a local one first.
      */
     public boolean needsOperatorToUpgrade() {
-        return !supports(ClusterVersion.V0_10) && membership.ring().hasSeveralRegions();
+        return needsMigration() && membership.ring().hasSeveralRegions();
     }
 
     /** Every N that the buckets' keys may have. */
@@ -298,23 +306,19 @@ public record ClusterMetadata(
     }
 
     private CommandResult upgrade(Command.Upgrade upgrade) {
-        if (!upgrade.at().equals(membership.epoch())) {
-            return unchanged();
-        }
-        ClusterMetadata upgraded = upgradedTo(upgrade.version());
-        boolean beginsDrain =
-                upgraded.supports(ClusterVersion.V0_10) && !supports(ClusterVersion.V0_10);
-        return new CommandResult(beginsDrain ? upgraded.drainingHints() : upgraded, null);
+        return upgrade.at().equals(membership.epoch())
+                ? new CommandResult(upgradedTo(upgrade.version()), null)
+                : unchanged();
     }
 
     private CommandResult makeBucketsStrict(Command.HintsDrained drained) {
-        if (!isDrainingHints || !drained.at().equals(membership.epoch())) {
+        if (!isDrainingHints() || !drained.at().equals(membership.epoch())) {
             return unchanged();
         }
         TreeMap<String, BucketProperties> strict = new TreeMap<>(buckets);
         strict.replaceAll((_, bucket) -> bucket.strictIfOverlapping());
         return new CommandResult(
-                withBuckets(strict).changed(copy -> copy.isDrainingHints = false), null);
+                withBuckets(strict).changed(copy -> copy.isSloppyByDefault = false), null);
     }
 
     /** Returns a copy with this lease. */
@@ -384,11 +388,11 @@ public record ClusterMetadata(
         };
     }
 
-    ClusterMetadata drainingHints() {
-        return changed(copy -> copy.isDrainingHints = true);
+    ClusterMetadata sloppyByDefault() {
+        return changed(copy -> copy.isSloppyByDefault = true);
     }
 
-    ClusterMetadata with(MissedChanges missed) {
+    public ClusterMetadata with(MissedChanges missed) {
         return with(membership.with(missed), strong).state();
     }
 

@@ -38,16 +38,19 @@ public enum ClusterVersion {
     V0_9(11, 10),
 
     /** Makes strict quorums the default. */
-    V0_10(12, 11);
+    V0_10(12, 11),
+
+    /** Adds receipts of writes, kept expiries and private records of {@code once}. */
+    V0_11(13, 12);
 
     /** The version of this build. */
-    public static final ClusterVersion LATEST = V0_10;
+    public static final ClusterVersion LATEST = V0_11;
 
     /**
      * The version of the last release, and the oldest at which a node serves. Only {@code
      * migration} packages may name an older one.
      */
-    public static final ClusterVersion PREVIOUS = V0_9;
+    public static final ClusterVersion PREVIOUS = V0_10;
 
     private final int metadataFormat;
     private final int directoryFormat;

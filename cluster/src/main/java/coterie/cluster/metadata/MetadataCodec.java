@@ -76,9 +76,7 @@ public final class MetadataCodec {
         state.directories().encode(out);
         RangeLossesCodec.put(out, state.losses());
         MissedChangesCodec.put(out, state.membership().missedChanges());
-        if (state.supports(ClusterVersion.V0_10)) {
-            out.u8(state.isDrainingHints() ? 1 : 0);
-        }
+        out.u8(state.isSloppyByDefault() ? 1 : 0);
         return out.toBytes();
     }
 
@@ -110,8 +108,8 @@ public final class MetadataCodec {
                                     ClusterVersion.ofMetadataFormat(format),
                                     false)
                             .with(MissedChangesCodec.read(in));
-            if (state.supports(ClusterVersion.V0_10) && in.u8() != 0) {
-                state = state.drainingHints();
+            if (in.u8() != 0) {
+                state = state.sloppyByDefault();
             }
             checkEnd(in);
             return state;

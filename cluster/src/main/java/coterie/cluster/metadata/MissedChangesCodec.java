@@ -13,13 +13,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Encodes {@link MissedChanges} and its commands, as described in {@code storage/FORMATS.md}. */
-final class MissedChangesCodec {
+public final class MissedChangesCodec {
     static final int CONTINUE_WITHOUT = 33;
     static final int CAUGHT_UP = 34;
 
     private MissedChangesCodec() {}
 
-    static void put(Output out, MissedChanges missed) {
+    public static void put(Output out, MissedChanges missed) {
         putMembers(out, missed.skipped());
         out.varint(missed.uncompared().size());
         missed.uncompared()
@@ -30,7 +30,7 @@ final class MissedChangesCodec {
         out.u8(missed.maxN());
     }
 
-    static MissedChanges read(Input in) throws MalformedException {
+    public static MissedChanges read(Input in) throws MalformedException {
         SortedSet<NodeId> skipped = readMembers(in);
         SortedMap<NodeId, Set<PartitionId>> uncompared = new TreeMap<>();
         for (int remaining = in.count(2); remaining > 0; remaining--) {

@@ -7,6 +7,7 @@ import static coterie.cluster.metadata.ClusterVersion.V0_4;
 import static coterie.cluster.metadata.ClusterVersion.V0_5;
 import static coterie.cluster.metadata.ClusterVersion.V0_7;
 import static coterie.cluster.metadata.ClusterVersion.V0_8;
+import static coterie.cluster.metadata.ClusterVersion.V0_9;
 
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.QuorumChange;
@@ -19,7 +20,7 @@ import coterie.cluster.metadata.StrongKeyMetadata;
 import coterie.ring.RingChange;
 import org.jspecify.annotations.Nullable;
 
-/** What commands did in the cluster versions before 0.9, where that differs from today. */
+/** What commands did in the cluster versions before 0.10, where that differs from today. */
 final class OldCommands {
     private OldCommands() {}
 
@@ -63,7 +64,7 @@ final class OldCommands {
 
     private static CommandResult applyAtSameVersion(ClusterMetadata state, Command command) {
         return switch (command) {
-            case Command.OnMissedChanges _ -> accepted(state);
+            case Command.OnMissedChanges _ when !state.supports(V0_9) -> accepted(state);
             case Command.OnRanges _ when !state.supports(V0_8) -> accepted(state);
             case Command _ when state.supports(V0_7) -> state.apply(command);
             case Command.SetDirectory _ -> accepted(state);
@@ -172,6 +173,6 @@ final class OldCommands {
                 state.directories(),
                 state.losses(),
                 version,
-                false);
+                true);
     }
 }

@@ -11,6 +11,7 @@ import coterie.cluster.metadata.LeaseMetadata;
 import coterie.cluster.metadata.MemberDirectories;
 import coterie.cluster.metadata.MembershipCodec;
 import coterie.cluster.metadata.MetadataCodec;
+import coterie.cluster.metadata.MissedChangesCodec;
 import coterie.cluster.metadata.RangeLosses;
 import coterie.cluster.metadata.RangeLossesCodec;
 import coterie.cluster.metadata.StrongKeyMetadata;
@@ -21,7 +22,7 @@ import coterie.storage.binary.Output;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The formats 1 to 10 of the cluster metadata. Each adds sections to the one before. */
+/** The formats 1 to 11 of the cluster metadata. Each adds sections to the one before. */
 final class OldFormats {
     private static final int FIRST = 1;
     private static final int WITH_ID = 2;
@@ -44,10 +45,12 @@ final class OldFormats {
 
     private static final int WITH_LOSSES = 10;
 
+    private static final int WITH_MISSED_CHANGES = 11;
+
     private OldFormats() {}
 
     static boolean includes(int format) {
-        return FIRST <= format && format <= WITH_LOSSES;
+        return FIRST <= format && format <= WITH_MISSED_CHANGES;
     }
 
     /** Until version 0.3, it is the first format that can represent the state. */
@@ -93,6 +96,9 @@ final class OldFormats {
         if (format >= WITH_LOSSES) {
             RangeLossesCodec.put(out, state.losses());
         }
+        if (format >= WITH_MISSED_CHANGES) {
+            MissedChangesCodec.put(out, state.membership().missedChanges());
+        }
         return out.toBytes();
     }
 
@@ -122,7 +128,10 @@ final class OldFormats {
                                     : MemberDirectories.decode(in),
                             format < WITH_LOSSES ? RangeLosses.NONE : RangeLossesCodec.read(in),
                             ClusterVersion.ofMetadataFormat(format),
-                            false);
+                            true);
+            if (format >= WITH_MISSED_CHANGES) {
+                state = state.with(MissedChangesCodec.read(in));
+            }
             MetadataCodec.checkEnd(in);
             return state;
         } catch (IllegalArgumentException e) {

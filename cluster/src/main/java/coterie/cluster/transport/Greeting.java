@@ -50,10 +50,10 @@ record Greeting(
     static final long NEW_MEMBER_BIT = 128;
 
     /** The feature bits that every release from {@link ClusterVersion#PREVIOUS} on announces. */
-    static final long REQUIRED_FEATURES = 0b111_0111_1011;
+    static final long REQUIRED_FEATURES = 0b1111_0111_1011;
 
     /** The feature bits of this build. */
-    static final long FEATURES = 0b1111_0111_1011;
+    static final long FEATURES = 0b1_1111_0111_1011;
 
     Greeting {}
 

@@ -83,7 +83,7 @@ class JoinCodecTest {
                                 + "00"
                                 + "00"
                                 + "010203"
-                                + "0c");
+                                + "0d");
         assertThat(
                         HexFormat.of()
                                 .formatHex(

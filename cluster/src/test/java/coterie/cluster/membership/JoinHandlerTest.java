@@ -344,15 +344,15 @@ class JoinHandlerTest {
 
     /** Even a node that can read old metadata could not follow its migration. */
     @ParameterizedTest
-    @EnumSource(to = "V0_8")
-    void releaseBefore090CannotJoin(ClusterVersion release) {
+    @EnumSource(to = "V0_9")
+    void releaseBeforeTheLastCannotJoin(ClusterVersion release) {
         for (ClusterMetadata state : List.of(initial(), StoredMetadata.atBootstrap(initial()))) {
             metadata = state;
             assertRejected(
                     ofRelease(release),
                     Reason.OTHER_FORMAT,
                     "n4 supports cluster metadata up to format " + release.metadataFormat(),
-                    "the cluster needs format 11; upgrade the node");
+                    "the cluster needs format 12; upgrade the node");
         }
         assertThat(proposed).isEmpty();
     }
@@ -361,7 +361,7 @@ class JoinHandlerTest {
     void lastReleaseJoinsUntilTheUpgradeIsFinal() {
         JoinRequest request = ofRelease(ClusterVersion.PREVIOUS);
         metadata = initial().upgradedTo(ClusterVersion.LATEST);
-        assertRejected(request, Reason.OTHER_FORMAT, "the cluster needs format 12");
+        assertRejected(request, Reason.OTHER_FORMAT, "the cluster needs format 13");
 
         metadata = initial();
         assertThat(send(request)).isInstanceOf(JoinResponse.Joined.class);

@@ -88,7 +88,7 @@ class BucketCommandsTest {
                 BucketCommandsTest::someNames,
                 names -> {
                     Command.SetBucket defaults =
-                            new Command.SetBucket("b", BucketProperties.SLOPPY_DEFAULT);
+                            new Command.SetBucket("b", BucketProperties.DEFAULT);
                     Set<Name> others = EnumSet.complementOf(names);
                     Command patch = new Command.PatchBucket(names, setN(5));
 
@@ -144,7 +144,7 @@ class BucketCommandsTest {
         Command remove = new Command.RemoveBucket("b", false);
 
         assertThat(after(setN(5), remove).earlierN().values()).containsExactly(5);
-        assertThat(after(setN(5), remove, BEGIN, CLEAR)).isSameAs(BucketProperties.SLOPPY_DEFAULT);
+        assertThat(after(setN(5), remove, BEGIN, CLEAR)).isSameAs(BucketProperties.DEFAULT);
         assertThat(after(setN(5), remove, setN(3), BEGIN, CLEAR).overwrite()).isTrue();
     }
 

@@ -141,8 +141,8 @@ class ClusterMetadataTest {
     @Test
     void newerFormatsAreRejected() {
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {13}))
-                .withMessageContaining("format 13");
+                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {14}))
+                .withMessageContaining("format 14");
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> MetadataCodec.decodeCommand(new byte[] {1, 99}))
                 .withMessageContaining("99");

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Pins the formats in which releases before 0.9.0 stored the cluster metadata. */
+/** Pins the formats in which releases before 0.10.0 stored the cluster metadata. */
 class OldFormatsTest {
 
     @Test
@@ -49,7 +49,7 @@ class OldFormatsTest {
         assertThat(states).map(ClusterMetadata::version).containsExactly(ClusterVersion.values());
         assertThat(states)
                 .map(OldFormatsTest::formatOf)
-                .containsExactly(1, 3, 5, 6, 7, 8, 9, 10, 11, 12);
+                .containsExactly(1, 3, 5, 6, 7, 8, 9, 10, 11, 12, 13);
     }
 
     private static int formatOf(ClusterMetadata state) {
@@ -95,7 +95,7 @@ class OldFormatsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(to = "V0_8")
+    @EnumSource(to = "V0_9")
     void everyStateRoundTripsThroughTheCodec(ClusterVersion version) {
         // No format stores version 0.2 without the feature that has raised the cluster to it.
         ClusterMetadata initial =

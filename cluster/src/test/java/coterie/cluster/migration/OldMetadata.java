@@ -8,7 +8,7 @@ import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.storage.binary.MalformedException;
 
-/** Creates the metadata of cluster versions before 0.9. */
+/** Creates the metadata of cluster versions before 0.10. */
 public final class OldMetadata {
     private OldMetadata() {}
 

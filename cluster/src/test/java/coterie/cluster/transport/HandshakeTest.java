@@ -87,7 +87,7 @@ class HandshakeTest {
                                 + "03"
                                 + "683a32"
                                 + "00010000"
-                                + "0000000000000f7b"
+                                + "0000000000001f7b"
                                 + "00"
                                 + "0000000000000000"
                                 + "00"
@@ -471,16 +471,16 @@ class HandshakeTest {
     }
 
     @ParameterizedTest
-    @EnumSource(to = "V0_8")
-    void releaseBefore090IsToldHowToUpgrade(ClusterVersion release) throws Exception {
+    @EnumSource(to = "V0_9")
+    void releaseBeforeTheLastIsToldHowToUpgrade(ClusterVersion release) throws Exception {
         byte[] hello = ReleasedGreetings.of(release, HandshakeFrame.HELLO, fixture.settings(N2));
         byte[] welcome =
                 ReleasedGreetings.of(release, HandshakeFrame.WELCOME, fixture.settings(N2));
         var expected =
                 new Handshake.Rejected(
                         RejectionReason.INCOMPATIBLE_VERSION,
-                        "node n2 runs a release before 0.9, from which there is no rolling upgrade to"
-                                + " 0.10. Stop every node of that release, and start it with 0.10");
+                        "node n2 runs a release before 0.10, from which there is no rolling upgrade to"
+                                + " 0.11. Stop every node of that release, and start it with 0.11");
 
         assertThat(readHelloAtN1(hello)).isEqualTo(expected);
         assertThat(

@@ -130,7 +130,7 @@ class PeerTransportTest {
                     "n1 has noted the rejection", () -> n1.peers().getFirst().rejection() != null);
             PeerStatus status = n1.peers().getFirst();
             assertThat(status.rejection()).isEqualTo(RejectionReason.INCOMPATIBLE_VERSION);
-            assertThat(status.rejectionDetail()).contains("node n2 runs a release before 0.9");
+            assertThat(status.rejectionDetail()).contains("node n2 runs a release before 0.10");
             assertThat(status.connected()).isFalse();
         }
 

@@ -54,6 +54,7 @@ final class ReleasedGreetings {
             case V0_8 -> 0b11_0111_1011;
             case V0_9 -> 0b111_0111_1011;
             case V0_10 -> 0b1111_0111_1011;
+            case V0_11 -> 0b1_1111_0111_1011;
         };
     }
 }

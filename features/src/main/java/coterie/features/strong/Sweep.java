@@ -5,7 +5,6 @@ import coterie.cluster.environment.Event;
 import coterie.cluster.environment.TaskGroup;
 import coterie.cluster.message.RegisterReply;
 import coterie.cluster.message.RegisterRequest;
-import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.register.AcceptorRequest;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.register.PartitionState;
@@ -308,11 +307,9 @@ final class Sweep {
         }
     }
 
-    /** Releases before 0.10.0 would start the tokens of a removed lock at 1 again. */
     private void removeIfUnusedLock(Key key, RegisterState register, TaskGroup tasks) {
         if (StrongOutcome.of(register) instanceof StrongOutcome.Found found
-                && lockRemover.isDue(key, found.version())
-                && shard.rings().metadata().supports(ClusterVersion.V0_10)) {
+                && lockRemover.isDue(key, found.version())) {
             long _ = shard.budget().spendOnWrite(0);
             lockRemover.remove(key, found.version(), found.content(), tasks.add());
         }

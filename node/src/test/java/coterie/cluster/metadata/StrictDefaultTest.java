@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum.Kind;
 import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.migration.StoredMetadata;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Epoch;
 import coterie.storage.binary.MalformedException;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** How the metadata log changes the quorums of buckets with the upgrade to version 0.10. */
 class StrictDefaultTest {
-    private static final Command UPGRADE = new Command.Upgrade(ClusterVersion.V0_10, Epoch.FIRST);
+    private static final Command UPGRADE = new Command.Upgrade(ClusterVersion.LATEST, Epoch.FIRST);
     private static final Command DRAINED = new Command.HintsDrained(Epoch.FIRST);
     private static final Command SET_TTL =
             new Command.PatchBucket(
@@ -25,13 +26,13 @@ class StrictDefaultTest {
     /** Passes every command and state through the codec. */
     private static ClusterMetadata after(Command... commands) throws MalformedException {
         ClusterMetadata state =
-                ClusterMetadata.initial(ScriptedCluster.ringOf(3, 4))
+                StoredMetadata.atBootstrap(ClusterMetadata.initial(ScriptedCluster.ringOf(3, 4)))
                         .upgradedTo(ClusterVersion.V0_9);
         for (Command command : commands) {
             assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(command)))
                     .isEqualTo(command);
-            state = state.apply(command).state();
-            assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state))).isEqualTo(state);
+            state = StoredMetadata.apply(state, command).state();
+            assertThat(StoredMetadata.decode(StoredMetadata.encode(state))).isEqualTo(state);
         }
         return state;
     }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.StrongRequest;
-import coterie.cluster.metadata.ClusterVersion;
 import coterie.features.strong.lock.LockName;
 import coterie.features.strong.lock.LockOutcome;
 import coterie.features.strong.lock.LockPort;
@@ -25,7 +24,7 @@ class LockRemovalTest {
     private static final Duration TTL = LockRequest.Acquire.MAX_TTL;
     private static final List<String> NODES = List.of("n1", "n2", "n3");
 
-    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(3, ClusterVersion.V0_9);
+    private final ScriptedCluster cluster = StrongScriptedCluster.bootstrap(3);
     private final RandomGenerator random = new SplittableRandom(1);
 
     private LockOutcome execute(LockRequest request) {
@@ -85,15 +84,11 @@ class LockRemovalTest {
     }
 
     @Test
-    void unusedLocksLeaveOneSharedRecordOnceTheUpgradeIsFinal() {
+    void unusedLocksLeaveOneSharedRecord() {
         acquireAndRelease("released");
         acquireAndRelease("released");
         long abandoned = acquire("abandoned");
         advanceHours(49);
-        assertThat(storedKeys()).containsExactlyInAnyOrder("released", "abandoned");
-
-        cluster.upgrade(ClusterVersion.LATEST);
-        advanceHours(48);
 
         assertThat(storedKeys()).containsExactly("/removed");
         assertThat(execute(new LockRequest.Renew(new LockName("abandoned"), abandoned)))
@@ -105,7 +100,6 @@ class LockRemovalTest {
 
     @Test
     void aRenewedLockStaysWhateverTheWallClocksShow() {
-        cluster.upgrade(ClusterVersion.LATEST);
         LockRequest renewal = new LockRequest.Renew(new LockName("leader"), acquire("leader"));
         for (int hour = 0; hour < 50; hour++) {
             cluster.jumpWallClocks(Duration.ofDays(3).toMillis());
@@ -116,7 +110,6 @@ class LockRemovalTest {
 
     @Test
     void aRecordStaysUntilItsTokenIsSavedAndGoesWhenAMemberReturns() {
-        cluster.upgrade(ClusterVersion.LATEST);
         acquireAndRelease("job");
         advanceHours(47);
         cluster.isolate("n2");

@@ -10,7 +10,6 @@ import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.shard.ShardContext;
 import coterie.storage.update.Change;
 import coterie.storage.version.CausalContext;
@@ -175,10 +174,7 @@ final class ReadBeforeWrite {
     }
 
     private KeyWrite toWrite(Siblings touched) {
-        SiblingsDelta delta =
-                shard.rings().metadata().supports(ClusterVersion.V0_10)
-                        ? SiblingsDelta.withTouches(touched, _ -> true)
-                        : null;
+        SiblingsDelta delta = SiblingsDelta.withTouches(touched, _ -> true);
         return delta == null
                 ? new KeyWrite.StoreTouched(touched)
                 : new KeyWrite.StoreTouchedDelta(delta);

@@ -11,7 +11,6 @@ import coterie.cluster.bucket.ExtraQuorum;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.shard.Claim;
 import coterie.cluster.shard.PeerMonitor;
 import coterie.cluster.shard.ShardContext;
@@ -174,11 +173,7 @@ final class WriteAttempt {
     }
 
     private RemovalPolicy removalPolicy() {
-        return new RemovalPolicy(recordsShares(), readSiblings == null && self.isPrimary());
-    }
-
-    private boolean recordsShares() {
-        return shard.rings().metadata().supports(ClusterVersion.V0_10);
+        return new RemovalPolicy(readSiblings == null && self.isPrimary());
     }
 
     /**
@@ -290,8 +285,7 @@ final class WriteAttempt {
                         shard.clusterClock().millis(),
                         shard.clusterClock().upperBoundMillis(),
                         MapUpdate.MAX_ENTRIES,
-                        request.options().attempt(),
-                        recordsShares());
+                        request.options().attempt());
         newOperation().onMismatch(this::catchUp).start(write, write.readSiblings());
     }
 

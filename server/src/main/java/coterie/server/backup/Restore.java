@@ -201,7 +201,7 @@ public final class Restore {
                                 MemberDirectories.NONE,
                                 oldMetadata.losses().withoutDamage(),
                                 oldMetadata.version(),
-                                oldMetadata.isDrainingHints())
+                                oldMetadata.isSloppyByDefault())
                         .apply(new Command.NewGeneration(epoch))
                         .state();
         for (BackupFile backup : byNode.values()) {

@@ -87,7 +87,7 @@ class MetadataLinesTest {
         ClusterMetadata old = metadata(initial);
 
         assertThat(MetadataLines.between(old, old.upgradedTo(ClusterVersion.LATEST)))
-                .containsExactly("the upgrade to cluster version 0.10 is final");
+                .containsExactly("the upgrade to cluster version 0.11 is final");
     }
 
     private static Membership accepted(RingChangeResult result) {

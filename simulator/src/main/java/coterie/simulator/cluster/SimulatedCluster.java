@@ -111,13 +111,13 @@ public final class SimulatedCluster {
         for (int i = 0; i < nodes.size(); i++) {
             addMachine(nodes.get(i), scenario.shards().get(i), random.split());
         }
-        ClusterMetadata initial =
-                StoredMetadata.atBootstrap(
-                                ClusterMetadata.initial(scenario.ring(), addresses(nodes)))
-                        .upgradedTo(scenario.churn().versions().initial());
-        if (!initial.needsMigration()) {
+        ClusterVersion version = scenario.churn().versions().initial();
+        ClusterMetadata initial = ClusterMetadata.initial(scenario.ring(), addresses(nodes));
+        if (version.isAtLeast(ClusterVersion.PREVIOUS)) {
             long lease = scenario.churn().leaseNanos();
-            initial = initial.with(new LeaseMetadata(lease, lease));
+            initial = initial.with(new LeaseMetadata(lease, lease)).upgradedTo(version);
+        } else {
+            initial = StoredMetadata.atBootstrap(initial).upgradedTo(version);
         }
         int voters = scenario.churn().maxVoters();
         Snapshot initialSnapshot = BootstrapSnapshot.snapshot(initial, voters);

@@ -101,16 +101,6 @@ public record RequestedQuorum(
         return of(n, count, kind, resolvedN);
     }
 
-    /** Returns an equivalent quorum for a cluster whose default may still be sloppy. */
-    RequestedQuorum withExplicitKind() {
-        return new RequestedQuorum(
-                n,
-                count,
-                kind != null ? kind : BucketProperties.DEFAULT.kind(),
-                resolvedN,
-                required);
-    }
-
     /** Returns an equivalent quorum that does not depend on the bucket's properties. */
     RequestedQuorum withExplicitDefaults() {
         return new RequestedQuorum(

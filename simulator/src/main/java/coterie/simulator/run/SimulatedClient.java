@@ -4,7 +4,6 @@ import coterie.cluster.api.GetRequest;
 import coterie.cluster.api.ListRequest;
 import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.ReadOutcome;
-import coterie.cluster.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.simulator.check.NamedValues;
@@ -208,9 +207,6 @@ final class SimulatedClient {
         RequestedQuorum quorum = RequestedQuorum.draw(random, cluster.maxReplicaCount());
         if (cluster.scenario().hasRegions() && random.nextInt(3) == 0) {
             quorum = quorum.asLocal();
-        }
-        if (!cluster.scenario().churn().versions().initial().isAtLeast(ClusterVersion.V0_10)) {
-            quorum = quorum.withExplicitKind();
         }
         return cluster.scenario().churn().changesBucketProperties()
                 ? quorum.withExplicitDefaults()

@@ -3,7 +3,6 @@ package coterie.simulator.cluster;
 import coterie.cluster.api.QuorumReceipt;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.metadata.ClusterMetadata;
-import coterie.cluster.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
@@ -149,17 +148,9 @@ final class PlainWrite {
     void checkHints() {
         if (exemptions.contains(Exemption.HINTED)
                 && holders.stream().noneMatch(this::hasLostCopyOn)
-                && (predatesFinalUpgrade()
-                        || fallbacks.stream()
-                                .allMatch(machine -> machine.disks().hintCount() == 0))) {
+                && fallbacks.stream().allMatch(machine -> machine.disks().hintCount() == 0)) {
             exemptions.remove(Exemption.HINTED);
         }
-    }
-
-    /** The upgrade that makes buckets strict vouches for the sloppy writes from before it. */
-    private boolean predatesFinalUpgrade() {
-        return !request.states().getFirst().supports(ClusterVersion.V0_10)
-                && timeline.metadata().isStrictByDefault();
     }
 
     void onSafe() {

@@ -44,7 +44,7 @@ class RequestOutcomeTest {
             Columns  down     for 20 s, which is longer than a ring lease. All nodes are voters.
                      frozen   for 1 s, with its connections open.
                      new n    n was raised by one while the node was down. It was one of the earlier replicas.
-                     held     the cluster is held at version 0.9.
+                     held     the cluster is held at the previous version.
             Cells    ok, partial, or the code of the error. The response takes at most 0.1 s, unless a mark follows:
                      + up to 1 s, ++ up to 3 s, +++ longer.
             """;

@@ -2,7 +2,6 @@ package coterie.simulator.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.cluster.bucket.Quorum;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.testkit.Seeds;
@@ -125,7 +124,6 @@ class SimulationTest {
 
         ClusterMetadata metadata = cluster.metadataChecker().latestMetadata();
         assertThat(metadata.version()).isEqualTo(ClusterVersion.PREVIOUS);
-        assertThat(metadata.defaults().kind()).isEqualTo(Quorum.Kind.SLOPPY);
     }
 
     @Test
@@ -142,7 +140,6 @@ class SimulationTest {
                 .matches(count -> count > 0 && count < cluster.scenario().requests() - 1);
         ClusterMetadata metadata = cluster.metadataChecker().latestMetadata();
         assertThat(metadata.version()).isEqualTo(ClusterVersion.LATEST);
-        assertThat(metadata.defaults().kind()).isEqualTo(Quorum.Kind.STRICT);
     }
 
     @Test

@@ -45,7 +45,7 @@ record DirectoryLabel(
                     + " node with --join, which refills only the keys that other members have";
 
     /** The newest format that this build reads. */
-    static final int LATEST_FORMAT = 11;
+    static final int LATEST_FORMAT = 12;
 
     /** The first format whose shards keep the table of checksums. */
     static final int FORMAT_WITH_CHECKSUMS = 6;

@@ -55,8 +55,6 @@ import org.jspecify.annotations.Nullable;
  * @param maxSingleIds how many ids get entries of their own before {@link IdBlock}s are used.
  *     Blocks are a last resort, because an increment sends its whole block
  * @param attempt the client's attempt, or null. It must be null for an increment
- * @param recordsShares whether every member can read {@link CounterRemovals} and the origins of
- *     shares
  */
 public record MapWrite(
         MapUpdate update,
@@ -68,8 +66,7 @@ public record MapWrite(
         long clusterMillis,
         long idMillis,
         int maxSingleIds,
-        @Nullable Attempt attempt,
-        boolean recordsShares)
+        @Nullable Attempt attempt)
         implements Update {
 
     /**
@@ -391,7 +388,7 @@ public record MapWrite(
                             Siblings.dotsOf(superseded),
                             Siblings.of(existing.context().withAllUpTo(dot), added));
             Siblings updated = patch.applyTo(existing);
-            if (recordsShares && (!removedTotals.isEmpty() || shortensExpiry())) {
+            if (!removedTotals.isEmpty() || shortensExpiry()) {
                 updated = withRemovals(updated, dot.actor(), dotSource);
                 patch = MapPatch.between(existing, updated);
             }
@@ -510,9 +507,7 @@ public record MapWrite(
         /** Replaces a share with its next version. */
         private Content extend(Sibling share, Content next) {
             superseded.add(share);
-            return recordsShares || EntryLayout.hasOrigin(share.value())
-                    ? EntryLayout.extending(share, next)
-                    : next;
+            return EntryLayout.extending(share, next);
         }
     }
 

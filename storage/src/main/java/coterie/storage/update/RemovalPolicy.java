@@ -10,14 +10,13 @@ import java.util.List;
 /**
  * How a write of the whole key treats a map that it replaces.
  *
- * @param recordsShares whether every member can read {@link CounterRemovals}
  * @param mayReadFirst whether the write may end in {@link Change.VersionMismatch}, so that its
  *     coordinator reads the key and tries again
  */
-public record RemovalPolicy(boolean recordsShares, boolean mayReadFirst) {
+public record RemovalPolicy(boolean mayReadFirst) {
 
     /** For a write that depends only on what its replica holds. */
-    public static final RemovalPolicy LOCAL = new RemovalPolicy(true, false);
+    public static final RemovalPolicy LOCAL = new RemovalPolicy(false);
 
     /**
      * Removes the subtotals that have grown since the client's read, and records the removed
@@ -39,10 +38,6 @@ public record RemovalPolicy(boolean recordsShares, boolean mayReadFirst) {
                 before.values().stream()
                         .filter(sibling -> CounterRemovals.mayIncludeSeen(sibling, superseded))
                         .toList();
-        return CounterRemovals.record(
-                before,
-                Siblings.of(after.context(), kept),
-                recordsShares ? removed : List.of(),
-                writer);
+        return CounterRemovals.record(before, Siblings.of(after.context(), kept), removed, writer);
     }
 }

@@ -50,10 +50,6 @@ public final class EntryLayout {
     }
 
     /** Whether this map entry names an earlier version of itself. */
-    public static boolean hasOrigin(Value value) {
-        return value instanceof Content content && hasOrigin(content.bytes());
-    }
-
     private static boolean hasOrigin(byte[] entry) {
         return (byteAt(entry, varintEnd(entry, 0)) & HAS_ORIGIN) != 0;
     }

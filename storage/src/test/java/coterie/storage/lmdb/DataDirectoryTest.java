@@ -166,7 +166,7 @@ final class DataDirectoryTest {
         assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.NEWER_FORMAT,
-                "has format 12, but this version supports only formats up to");
+                "has format 13, but this version supports only formats up to");
     }
 
     @Test

@@ -15,7 +15,6 @@ import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.EntryCounts;
-import coterie.storage.version.EntryLayout;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
@@ -169,27 +168,11 @@ class MapWriteTest {
     }
 
     @Test
-    void untilTheUpgradeIsFinalNoEntryHasANewFormatAndOlderSharesAreRemovedExactlyAfterIt() {
-        a.recordsShares = false;
-        b.recordsShares = false;
-        for (Runnable removal :
-                List.<Runnable>of(
-                        () -> b.update(clearing("n")),
-                        () -> b.write(Tombstone.TOMBSTONE, null),
-                        () -> {})) {
-            a.increment("", 600);
-            a.increment("", 400);
-            b.merge(a.siblings());
-            removal.run();
-            mergeAll(a, b);
-            assertThat(a.siblings().values())
-                    .noneMatch(sibling ->
-                            sibling.value().isCounterRemoval()
-                                    || (sibling.value().isMapEntry()
-                                            && EntryLayout.hasOrigin(sibling.value())));
-        }
-        a.recordsShares = true;
-        b.recordsShares = true;
+    void shareWithoutAnOriginIsRemovedExactly() {
+        a.increment("", 600);
+        a.increment("", 400);
+        a.removeOrigins();
+        b.merge(a.siblings());
 
         b.update(clearing("n"));
         a.increment("", 1);
