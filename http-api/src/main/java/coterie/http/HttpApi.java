@@ -14,6 +14,7 @@ import coterie.http.admin.NodeStatus;
 import coterie.http.admin.RepairStatus;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.ClientLimits;
+import coterie.http.edge.ClusterHeader;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpEdge;
@@ -35,7 +36,7 @@ public final class HttpApi {
 
     private static final List<CharSequence> HEADERS =
             List.of(
-                    RoutingHeaders.CLUSTER,
+                    ClusterHeader.NAME,
                     RequestHeaders.N,
                     RequestHeaders.R,
                     RequestHeaders.W,
@@ -96,6 +97,7 @@ public final class HttpApi {
                 new HttpEdge(
                         vertx,
                         dependencies.cluster(),
+                        dependencies.clusterId(),
                         dependencies.limits(),
                         dependencies.memory(),
                         dependencies.maxValueBytes(),

@@ -1,6 +1,7 @@
 package coterie.http;
 
 import coterie.cluster.membership.ClusterView;
+import coterie.http.edge.ClusterHeader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.RouterBuilder;
@@ -8,12 +9,9 @@ import coterie.http.protocol.Json;
 import coterie.http.protocol.Problem;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.ClusterId;
-import io.vertx.core.http.HttpHeaders;
 
 /** The headers for clients that choose their nodes themselves. */
 record RoutingHeaders(ClusterView cluster, ClusterId bootstrapId) {
-
-    static final CharSequence CLUSTER = HttpHeaders.createOptimized("Coterie-Cluster");
 
     /**
      * Rejects a request that names another cluster, whose member may have had this node's address.
@@ -21,11 +19,11 @@ record RoutingHeaders(ClusterView cluster, ClusterId bootstrapId) {
      */
     RouterBuilder.Endpoint inSameCluster(RouterBuilder.Endpoint endpoint) {
         return (exchange, target) -> {
-            String expected = HeaderValues.singleValue(exchange.headers(), CLUSTER);
+            String expected = HeaderValues.singleValue(exchange.headers(), ClusterHeader.NAME);
             if (expected != null && !isOwnId(expected)) {
                 throw new RequestRejectedException(
                         Problem.notReady(
-                                CLUSTER
+                                ClusterHeader.NAME
                                         + " is '"
                                         + expected
                                         + "', but this node is in another cluster"));

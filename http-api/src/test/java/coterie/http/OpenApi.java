@@ -27,6 +27,7 @@ final class OpenApi {
                     "content-type",
                     "content-length",
                     "transfer-encoding",
+                    "coterie-cluster",
                     "coterie-health",
                     "cross-origin-resource-policy",
                     "x-content-type-options",
@@ -50,6 +51,7 @@ final class OpenApi {
             String method, String target, RawClient.Response actual) {
         JsonNode operation = operation(method, target);
         String request = method + " " + target.substring(0, Math.min(target.length(), 80));
+        assertThat(actual.header("Coterie-Cluster")).as(request).matches("[0-9a-f]{16}");
         if (operation == null) {
             assertThat(actual.status()).as(request).isBetween(400, 500);
             return;

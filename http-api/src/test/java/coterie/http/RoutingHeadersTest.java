@@ -2,7 +2,9 @@ package coterie.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.metadata.Command;
 import coterie.cluster.status.Health;
+import coterie.ring.ClusterId;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -42,6 +44,20 @@ class RoutingHeadersTest {
         api.gate.drain();
 
         assertThat(api.request("GET", "/health/ready").header("Coterie-Region")).isNull();
+    }
+
+    @Test
+    void responsesNameTheClusterByItsCurrentId() {
+        String bootstrapId = api.request("GET", "/v1/cluster").json().path("cluster").asText();
+        assertThat(api.request("GET", "/health/live").header("Coterie-Cluster"))
+                .isEqualTo(bootstrapId);
+
+        api.store.commit(new Command.Identify(new ClusterId("0123456789abcdef")));
+
+        for (String path : List.of("/health/live", "/v1/kv/b/k", "/nowhere")) {
+            assertThat(api.request("GET", path).header("Coterie-Cluster"))
+                    .isEqualTo("0123456789abcdef");
+        }
     }
 
     @Test

@@ -7,6 +7,7 @@ import coterie.http.protocol.Problem;
 import coterie.http.protocol.ProblemCode;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.UsageMeter;
+import coterie.ring.ClusterId;
 import coterie.storage.memory.NodeMemory;
 import coterie.telemetry.Meters;
 import coterie.telemetry.Spans;
@@ -89,6 +90,7 @@ public final class HttpEdge {
     public HttpEdge(
             Vertx vertx,
             ClusterView cluster,
+            ClusterId bootstrapId,
             ClientLimits limits,
             NodeMemory memory,
             int maxValueBytes,
@@ -100,7 +102,13 @@ public final class HttpEdge {
         this.idleTimeout = limits.idleTimeout();
         this.meter = new RequestMeter(meters);
         this.admission = new AdmissionControl(cluster, meter);
-        this.sinks = new RequestTelemetry.Sinks(meter, new UsageMeter(cluster), cluster, spans);
+        this.sinks =
+                new RequestTelemetry.Sinks(
+                        meter,
+                        new UsageMeter(cluster),
+                        cluster,
+                        new ClusterHeader(cluster, bootstrapId),
+                        spans);
         this.clientQuotas = new ClientQuotas(limits, memory, maxValueBytes, meters);
         RequestFilter filter =
                 new RequestFilter(

@@ -52,7 +52,11 @@ public final class RequestTelemetry {
 
     /** The telemetry sinks that all requests share. */
     record Sinks(
-            RequestMeter meter, UsageMeter usage, ClusterView cluster, @Nullable Spans spans) {}
+            RequestMeter meter,
+            UsageMeter usage,
+            ClusterView cluster,
+            ClusterHeader clusterHeader,
+            @Nullable Spans spans) {}
 
     private final Sinks sinks;
     private final HttpServerRequest request;
@@ -198,6 +202,7 @@ public final class RequestTelemetry {
      * if the client sent one or it appears in a log or trace.
      */
     void addResponseHeaders(int status, MultiMap headers) {
+        sinks.clusterHeader().addTo(headers);
         Health health = sinks.cluster().healthOf(sinks.cluster().self());
         if (health != Health.HEALTHY) {
             headers.set("Coterie-Health", Json.enumLabel(health));

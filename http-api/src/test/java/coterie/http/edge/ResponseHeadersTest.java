@@ -97,6 +97,7 @@ class ResponseHeadersTest {
             RawClient.Response response, int status, String caching) {
         assertThat(response.status()).isEqualTo(status);
         assertThat(response.header("Cache-Control")).as(response.toString()).isEqualTo(caching);
+        assertThat(response.header("Coterie-Cluster")).matches("[0-9a-f]{16}");
         assertThat(response.requiredHeader("Date"))
                 .matches("[A-Z][a-z]{2}, \\d{2} [A-Z][a-z]{2} \\d{4} \\d{2}:\\d{2}:\\d{2} GMT");
     }

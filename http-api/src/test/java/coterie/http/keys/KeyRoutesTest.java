@@ -52,6 +52,7 @@ class KeyRoutesTest {
         assertThat(api.put("/v1/kv/golden/k", "x").headers().keySet())
                 .containsExactly(
                         "cache-control",
+                        "coterie-cluster",
                         "coterie-context",
                         "coterie-coordinator",
                         "coterie-epoch",
@@ -63,6 +64,7 @@ class KeyRoutesTest {
                         "cache-control",
                         "content-length",
                         "content-type",
+                        "coterie-cluster",
                         "coterie-context",
                         "coterie-coordinator",
                         "coterie-epoch",
@@ -78,6 +80,7 @@ class KeyRoutesTest {
                         "cache-control",
                         "content-length",
                         "content-type",
+                        "coterie-cluster",
                         "coterie-coordinator",
                         "coterie-epoch",
                         "cross-origin-resource-policy",
@@ -88,6 +91,7 @@ class KeyRoutesTest {
                         "cache-control",
                         "content-length",
                         "content-type",
+                        "coterie-cluster",
                         "cross-origin-resource-policy",
                         "date",
                         "x-content-type-options");

@@ -58,13 +58,15 @@ class StrongKeyRoutesTest {
     @Test
     void responsesHaveExactlyTheExpectedHeaders() {
         assertThat(api.put(KEY_PATH, "x").headers().keySet())
-                .containsExactly("cache-control", "coterie-version", "date", "etag");
+                .containsExactly(
+                        "cache-control", "coterie-cluster", "coterie-version", "date", "etag");
         RawClient.Response response = api.request("GET", KEY_PATH);
         assertThat(response.headers().keySet())
                 .containsExactly(
                         "cache-control",
                         "content-length",
                         "content-type",
+                        "coterie-cluster",
                         "coterie-version",
                         "cross-origin-resource-policy",
                         "date",
