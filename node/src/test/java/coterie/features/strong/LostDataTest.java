@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
+import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum;
@@ -19,7 +20,9 @@ import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Key;
 import coterie.ring.RingChange;
 import coterie.storage.testkit.SimulatedDisk;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,6 +75,58 @@ class LostDataTest extends LossScenario {
 
         assertThat(get(3)).isEqualTo(expected);
         assertNoLossRemains();
+    }
+
+    /** The request may have been in flight since before the values that are lost were written. */
+    @ParameterizedTest
+    @CsvSource({"attempt, 0", "attempt, 2000", "put, 0", "put, 2000", "delete, 0", "delete, 2000"})
+    void writeThatReplacesOnlyWhatItsClientSawLeavesTheLoss(String kind, long delayMillis) {
+        put(KEY, VALUE, 3, Quorum.Kind.STRICT);
+        PutRequest late = partialWrite(kind);
+        put(KEY, Tombstone.TOMBSTONE, 3, Quorum.Kind.STRICT);
+        loseKey(3);
+        if (delayMillis > 0) {
+            assertThat(get(KEY, 3, Quorum.Kind.SLOPPY)).isEqualTo("lost");
+            cluster.advanceMillis(delayMillis);
+        }
+
+        assertThat(send(late)).isEqualTo("lost");
+        assertThat(get(3)).isEqualTo("lost");
+
+        assertThat(send(late.withOverwrite(true).withContext(null, null))).isEqualTo("written");
+        assertNoLossRemains();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"attempt, found, true", "put, found, true", "delete, absent, false"})
+    void partialWriteSucceedsWhileAnotherReplicaHasTheKey(
+            String kind, String expected, boolean isThirdDown) {
+        put(KEY, VALUE, 3, Quorum.Kind.STRICT);
+        PutRequest write = partialWrite(kind);
+        cluster.corrupt(coordinator, KEY);
+        if (isThirdDown) {
+            cluster.crash(owner);
+        }
+
+        assertThat(send(write)).isEqualTo("written");
+
+        if (isThirdDown) {
+            cluster.start(owner);
+            cluster.advanceMillis(5_000);
+        }
+        assertThat(get(3)).isEqualTo(expected);
+    }
+
+    private PutRequest partialWrite(String kind) {
+        Value value = kind.equals("delete") ? Tombstone.TOMBSTONE : VALUE;
+        PutRequest put = new PutRequest(KEY, value, null, null, null, null, TIMEOUT_NANOS);
+        return kind.equals("attempt")
+                ? put.withOptions(put.options().withAttempt(new Attempt(7, 1)))
+                : put.withContext(cluster.readLocal(owner, KEY).siblings().context(), null);
+    }
+
+    private String send(PutRequest request) {
+        return describe(this.<WriteOutcome>await(done -> store().put(request, done)));
     }
 
     @Test

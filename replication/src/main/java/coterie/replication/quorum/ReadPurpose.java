@@ -11,8 +11,8 @@ public enum ReadPurpose {
     /** An update of a map merges the result into the coordinator's record. */
     MERGE,
     /**
-     * An update is about to create a map, and first checks that no other replica knows the key to
-     * be lost. The new map would hide that loss. The read does not wait for unresponsive replicas.
+     * A write is about to create a record, and first checks that the key is not lost. The new
+     * record would hide that loss. The read does not wait for unresponsive replicas.
      */
     FIND_LOSS,
 

@@ -166,10 +166,18 @@ final class WriteAttempt {
         if (readSiblings != null) {
             shard.engine().update(request.key(), new Merge(toRecord(readSiblings), false), _ -> {});
         }
-        operation
-                .onMismatch(
-                        () -> readMajority(ReadPurpose.REPLACE, needsMajority(), this::restartWith))
-                .start(write, Siblings.NONE);
+        operation.onMismatch(this::readMissedWrites).start(write, Siblings.NONE);
+    }
+
+    /** After a lost record, the write continues only if another replica still has the key. */
+    private void readMissedWrites(Change.VersionMismatch mismatch) {
+        if (mismatch != Change.VersionMismatch.LOST_RECORD) {
+            readMajority(ReadPurpose.REPLACE, needsMajority(), this::restartWith);
+        } else if (request.action().isDelete()) {
+            catchUp();
+        } else {
+            readMajority(ReadPurpose.FIND_LOSS, false, this::restartWith);
+        }
     }
 
     private RemovalPolicy removalPolicy() {
@@ -286,7 +294,7 @@ final class WriteAttempt {
                         shard.clusterClock().upperBoundMillis(),
                         MapUpdate.MAX_ENTRIES,
                         request.options().attempt());
-        newOperation().onMismatch(this::catchUp).start(write, write.readSiblings());
+        newOperation().onMismatch(_ -> catchUp()).start(write, write.readSiblings());
     }
 
     /** Replaces the key's values. A map needs cluster time for its expiry and its request ids. */

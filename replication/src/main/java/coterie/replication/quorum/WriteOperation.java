@@ -68,7 +68,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     /** Set once the write is withdrawn. The storage writer's thread reads it. */
     private volatile @Nullable Runnable onDropped;
 
-    private @Nullable Runnable onMismatch;
+    private @Nullable Consumer<Change.VersionMismatch> onMismatch;
     private long sentNanos;
     private boolean hasPeerAcknowledged;
 
@@ -119,7 +119,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     /** The task runs instead of the listener if the local record is too old for the write. */
-    WriteOperation onMismatch(Runnable task) {
+    WriteOperation onMismatch(Consumer<Change.VersionMismatch> task) {
         onMismatch = task;
         return this;
     }
@@ -328,9 +328,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             return;
         }
         switch (outcome) {
-            case UpdateOutcome.Durable(Change.VersionMismatch _) -> {
+            case UpdateOutcome.Durable(Change.VersionMismatch mismatch) -> {
                 endWithoutResult();
-                Objects.requireNonNull(onMismatch).run();
+                Objects.requireNonNull(onMismatch).accept(mismatch);
             }
             case UpdateOutcome.Durable _ -> onLocalResult(ReplicaState.OK);
             case UpdateOutcome.Failed _ -> onLocalResult(ReplicaState.FAILED);

@@ -2,7 +2,6 @@ package coterie.simulator.cluster;
 
 import static coterie.simulator.cluster.PlainSender.NO_RESPONSE;
 
-import coterie.cluster.api.KeyWrite;
 import coterie.cluster.api.PutRequest;
 import coterie.cluster.api.WriteOutcome;
 import coterie.simulator.cluster.PlainSender.Response;
@@ -99,10 +98,6 @@ final class PlainResends {
                                                     random, List.of(1L, 30L, MAX_DELAY_MILLIS))),
                                     () -> {
                                         if (process.isServing()) {
-                                            // Like any other write of a value, it ends a loss.
-                                            if (put.action() instanceof KeyWrite.Store) {
-                                                oracle.losses.onReplaced(put.key());
-                                            }
                                             store.put(put, _ -> {});
                                         }
                                     });

@@ -36,7 +36,10 @@ public sealed interface Change {
 
     /** The stored version is not the one that the update expected. Nothing is written. */
     enum VersionMismatch implements Change {
-        VERSION_MISMATCH
+        VERSION_MISMATCH,
+
+        /** Corruption has destroyed the record, and the write could hide that loss. */
+        LOST_RECORD
     }
 
     /**

@@ -101,6 +101,9 @@ public record CoordinatedWrite(
             return Change.WrongType.WRONG_TYPE;
         }
         CausalContext superseded = supersededContext(existing);
+        if (removals.mayReadFirst() && wouldHideLoss(current)) {
+            return Change.VersionMismatch.LOST_RECORD;
+        }
         if (removals.mayReadFirst() && needsMissedWrites(existing, superseded)) {
             return Change.VersionMismatch.VERSION_MISMATCH;
         }
@@ -165,6 +168,17 @@ public record CoordinatedWrite(
         return (value instanceof Content && existing.hasMapEntries())
                 || ((value instanceof Tombstone || existing.hasCounters())
                         && !existing.context().covers(superseded));
+    }
+
+    /**
+     * Whether the record is lost, and the write may be older than the values that were in it. A
+     * context comes from a read before the loss, and the record may have cancelled an attempt.
+     */
+    private boolean wouldHideLoss(RecordLookup current) {
+        return current.isLost()
+                && !lastWriteWins
+                && !overwrites
+                && (context != null || attempt != null);
     }
 
     @Override
