@@ -310,7 +310,7 @@ final class PlainClient {
                     response.request(),
                     true,
                     setting ->
-                            kind == Kind.TOUCH || kind == Kind.REMOVE
+                            needsRead(intent, response.request(), setting)
                                     ? Math.max(setting.r(), setting.w())
                                     : setting.w(),
                     response.outcome());
@@ -321,6 +321,17 @@ final class PlainClient {
                 throw new Violated(Check.AVAILABLE, key, "was not touched");
             }
         }
+    }
+
+    /** A delete or an overwrite fails without R replies only if it must find every write. */
+    private static boolean needsRead(Intent intent, PlainRequest request, Setting setting) {
+        return switch (intent.kind()) {
+            case TOUCH, REMOVE -> true;
+            case OVERWRITE, DELETE ->
+                    request.buckets().anyMatch(bucket -> bucket.kind() != Quorum.Kind.SLOPPY)
+                            && setting.r() + (intent.lowersW() ? 1 : setting.w()) > setting.n();
+            case PUT, ADD -> false;
+        };
     }
 
     /**
