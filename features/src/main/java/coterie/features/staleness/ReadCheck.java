@@ -50,7 +50,11 @@ final class ReadCheck extends Operation<Void> {
     private final long startMillis;
     private final Epoch epoch;
 
-    /** The verified replies, or null, in the order in which a read would ask for them. */
+    /**
+     * The primaries' verified replies, or null, in the order in which a read would ask for them.
+     * They include hints, because a primary can be the fallback of a write with a lower N, or in an
+     * earlier ring.
+     */
     private final Map<NodeId, @Nullable Siblings> records = new LinkedHashMap<>();
 
     /** The hints of the other members that may have acknowledged a write, or null while silent. */
@@ -116,7 +120,7 @@ final class ReadCheck extends Operation<Void> {
                                     request.key(),
                                     n,
                                     r,
-                                    hints.containsKey(node),
+                                    true,
                                     ReadReplies.digestIfLarge(request.key(), firstRecord),
                                     false);
             if (node.equals(shard().self())) {
@@ -256,11 +260,15 @@ final class ReadCheck extends Operation<Void> {
                 unused.remove(target.node());
             }
         }
+        // The read has seen the records of the primaries that it has used, but not their hints.
+        Map<NodeId, @Nullable Siblings> hintHolders = new TreeMap<>(hints);
+        primaries.forEach(node -> hintHolders.put(node, records.get(node)));
+        unused.forEach(hintHolders::remove);
         Freshness freshness =
                 rule.judge(
                         read.siblings(),
                         others(unused, records),
-                        others(hints.keySet(), hints),
+                        others(hintHolders.keySet(), hintHolders),
                         !quorum.isSloppy() && r + w > n);
         shard().recordReadCheck(request, freshness);
         String name = request.key().bucket();
@@ -271,10 +279,12 @@ final class ReadCheck extends Operation<Void> {
         log.add(new ReadCheckCount.Setting(name, n, w, r, false), freshness, percent);
         for (int trialR = 1; trialR + w <= n; trialR++) {
             if (trialR != r) {
-                log.add(
-                        new ReadCheckCount.Setting(name, n, w, trialR, true),
-                        trial(rule, trialR, n),
-                        percent);
+                Freshness trial = trial(rule, trialR, n);
+                // What the read has missed may be a hint, which the trial takes for a record.
+                if (trial.equals(Freshness.FRESH) && !freshness.equals(Freshness.FRESH)) {
+                    trial = Freshness.of(Freshness.Doubt.WEAKER_WRITE);
+                }
+                log.add(new ReadCheckCount.Setting(name, n, w, trialR, true), trial, percent);
             }
         }
     }

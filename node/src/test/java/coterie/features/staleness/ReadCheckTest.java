@@ -22,6 +22,9 @@ import coterie.node.testkit.ScriptedCluster;
 import coterie.replication.quorum.ReadReplies;
 import coterie.ring.Key;
 import coterie.storage.PendingRepairChange;
+import coterie.storage.update.CoordinatedWrite;
+import coterie.storage.update.SiblingLimits;
+import coterie.storage.update.Slot;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
@@ -30,6 +33,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three nodes check every read. A client writes through n1, and reads through n3. */
 class ReadCheckTest {
@@ -157,6 +162,31 @@ class ReadCheckTest {
                                         count.stale(),
                                         count.checked()))
                 .containsExactly("2 false: 0 of 30", "1 true: 10 of 30");
+    }
+
+    /** A write with a lower N makes the other primaries its fallbacks. */
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2", "n3"})
+    void hintOnAPrimaryPutsTheReadAndItsTrialInDoubt(String holder) {
+        write("v");
+        cluster.setMessageFilter((_, message) -> !(message instanceof WriteRequest));
+        cluster.update(
+                holder,
+                new Slot.Hint(ScriptedCluster.id(holder.equals("n1") ? "n2" : "n1"), KEY),
+                new CoordinatedWrite(
+                        context,
+                        new Content("text/plain", new byte[1]),
+                        0,
+                        1,
+                        new SiblingLimits(10, 1_000)));
+
+        var _ = read(get(2, Quorum.Kind.STRICT));
+
+        assertThat(
+                        ReadCheckReport.combine(
+                                List.of(new ReadCheckReport(100, counts(), List.of(KEY.bucket())))))
+                .map(count -> count.stale() + count.unknown())
+                .containsExactly(1L, 1L);
     }
 
     @Test

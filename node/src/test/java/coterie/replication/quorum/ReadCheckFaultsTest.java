@@ -106,7 +106,8 @@ class ReadCheckFaultsTest {
 
         assertThat(cluster.sentBy(nodes.getFirst(), PeerRequest.Read.class))
                 .filteredOn(PeerRequest.Read::withHints)
-                .hasSize(3);
+                .as("the two other primaries and three fallbacks")
+                .hasSize(5);
         assertThat(count().stale() + count().unknown()).isZero();
         assertThat(reports()).allMatch(report -> report.weakened().isEmpty());
     }
