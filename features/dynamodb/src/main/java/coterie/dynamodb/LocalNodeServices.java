@@ -2,6 +2,7 @@ package coterie.dynamodb;
 
 import coterie.cluster.api.StrongKeys;
 import coterie.cluster.environment.BackgroundBudget;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.dynamodb.store.NodeServices;
 import coterie.node.Node;
 import coterie.ring.Epoch;
@@ -35,6 +36,16 @@ record LocalNodeServices(Node node) implements NodeServices {
         // so it must stay available when the wall clock jumps.
         long millis = node.clusterMillis();
         return millis == Value.NO_TIME ? node.clock().upperBoundMillis() : millis;
+    }
+
+    @Override
+    public long expiryMillis() {
+        return node.clock().trustedMillisOrRequestGrant();
+    }
+
+    @Override
+    public boolean retainsExpiredItems() {
+        return node.metadata().supports(ClusterVersion.V0_11);
     }
 
     @Override

@@ -58,6 +58,11 @@ final class FakeDynamoCluster {
     BiPredicate<Object, Runnable> holdsWorkerTask = (_, _) -> false;
     int jobRunnerCount = 2;
     long lossEpoch;
+    boolean retainsExpiredItems = true;
+
+    /** How far each node's cluster time is ahead. */
+    final long[] clockErrorsMillis = new long[3];
+
     private final List<DynamoDb> nodes = new ArrayList<>();
     private final List<FakeEnvironment> environments = new ArrayList<>();
 
@@ -117,6 +122,16 @@ final class FakeDynamoCluster {
         @Override
         public long clusterMillis() {
             return cluster.time.wallMillis();
+        }
+
+        @Override
+        public long expiryMillis() {
+            return clusterMillis() + cluster.clockErrorsMillis[node];
+        }
+
+        @Override
+        public boolean retainsExpiredItems() {
+            return cluster.retainsExpiredItems;
         }
 
         @Override

@@ -161,7 +161,7 @@ public final class BackupReader implements AutoCloseable {
             Content content = state == null ? null : state.content();
             Table table = content == null ? null : Table.decode(content.bytes());
             if (table != null && !table.isDeleting()) {
-                tablesByBucket.put(StorageKeys.bucket(table.id()), table);
+                tablesByBucket.put(StorageKeys.bucket(table.id()), table.asOf(clusterMillis));
             }
         }
     }
@@ -301,7 +301,9 @@ public final class BackupReader implements AutoCloseable {
             return;
         }
         if (table != null && visitor instanceof ItemVisitor items) {
-            items.onItem(table, StoredItem.attributesOf(content));
+            if (!StoredItem.hasExpired(table, content)) {
+                items.onItem(table, StoredItem.attributesOf(content));
+            }
         } else if (!isInternal) {
             visitor.onStrongKey(key, String.valueOf(state.version()), content);
         }

@@ -409,6 +409,10 @@ class BackupReaderTest {
     }
 
     private static Row item(long tableId, String attribute, long expiresAtMillis) {
+        return item(tableId, attribute, "", expiresAtMillis);
+    }
+
+    private static Row item(long tableId, String attribute, String period, long expiresAtMillis) {
         Output out = new Output();
         out.u8(1);
         out.varint(0);
@@ -416,8 +420,31 @@ class BackupReaderTest {
         return register(
                 Key.of(StorageKeys.bucket(tableId), attribute.getBytes(UTF_8)),
                 1,
-                new Content("", out.toBytes(), expiresAtMillis),
+                new Content(period, out.toBytes(), expiresAtMillis),
                 null);
+    }
+
+    @Test
+    void anExpiredItemThatStorageStillHasIsNotVisited() throws IOException {
+        long hour = 3_600_000;
+        Content description =
+                text(
+                        """
+                        {"Format":2,"Id":1,"Table":{"TableName":"orders"},"TimeToLiveAttribute":"t",
+                         "TimeToLivePeriod":"7","EndedPeriods":{"3":500}}
+                        """);
+        BackupFile n1 =
+                backup(
+                        "n1",
+                        register(catalogKey("orders"), 1, description, null),
+                        item(1, "expired", "7", hour + 1_500),
+                        item(1, "live", "7", hour + 1_501),
+                        item(1, "expired earlier", "3", hour + 500),
+                        item(1, "saved", "3", hour + 501));
+
+        assertThat(read(at(1_500, n1), backup("n2")))
+                .containsExactlyInAnyOrder(
+                        "table orders", "orders holds [live]", "orders holds [saved]");
     }
 
     @Test

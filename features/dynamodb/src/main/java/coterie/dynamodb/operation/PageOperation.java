@@ -263,15 +263,14 @@ final class PageOperation {
         if (!select.equals("COUNT")) {
             response.set("Items", items);
         }
-        if (page.mayHaveMore()) {
+        Item lastEvaluated = page.lastEvaluated();
+        if (lastEvaluated != null) {
             response.putPOJO(
                     "LastEvaluatedKey",
-                    page.items()
-                            .getLast()
-                            .select(
-                                    pageRequest
-                                            .table()
-                                            .tableAndIndexKeyNames(pageRequest.keyAttributes())));
+                    lastEvaluated.select(
+                            pageRequest
+                                    .table()
+                                    .tableAndIndexKeyNames(pageRequest.keyAttributes())));
         }
         return usage.addTo(response);
     }

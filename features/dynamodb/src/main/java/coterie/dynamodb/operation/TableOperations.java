@@ -101,30 +101,40 @@ final class TableOperations {
 
     static CompletableFuture<ObjectNode> updateTimeToLive(Invocation call) {
         JsonNode specification = call.request().get("TimeToLiveSpecification");
-        return changeTable(
-                        call,
-                        call.tableName(),
-                        table ->
-                                TableChanges.setTimeToLive(
-                                        table,
-                                        specification.path("AttributeName").asText(),
-                                        specification.path("Enabled").asBoolean()))
+        String attribute = specification.path("AttributeName").asText();
+        boolean isEnabled = specification.path("Enabled").asBoolean();
+        return call.scope()
+                .awaitExpiryTime()
+                .thenCompose(now ->
+                        changeTable(
+                                call,
+                                call.tableName(),
+                                table ->
+                                        TableChanges.setTimeToLive(
+                                                table, attribute, isEnabled, now)))
+                .thenCompose(
+                        _ -> isEnabled ? Futures.done() : call.store().catalog().awaitCacheExpiry())
                 .thenApply(_ -> response("TimeToLiveSpecification", specification));
     }
 
     static CompletableFuture<ObjectNode> describeTimeToLive(Invocation call) {
         return readTable(call, call.tableName())
-                .thenApply(table -> {
-                    String attribute = table.timeToLiveAttribute();
-                    ObjectNode status =
-                            DynamoJson.object()
-                                    .put(
-                                            "TimeToLiveStatus",
-                                            attribute == null ? "DISABLED" : "ENABLED");
-                    return response(
-                            "TimeToLiveDescription",
-                            attribute == null ? status : status.put("AttributeName", attribute));
-                });
+                .thenCompose(table -> timeToLiveStatus(call, table))
+                .thenApply(status -> response("TimeToLiveDescription", status));
+    }
+
+    private static CompletableFuture<ObjectNode> timeToLiveStatus(Invocation call, Table table) {
+        String attribute = table.timeToLiveAttribute();
+        ObjectNode status = DynamoJson.object();
+        if (attribute != null) {
+            return completedFuture(
+                    status.put("TimeToLiveStatus", "ENABLED").put("AttributeName", attribute));
+        }
+        return call.store()
+                .catalog()
+                .isDisablingTimeToLive(call.scope(), table)
+                .thenApply(isDisabling ->
+                        status.put("TimeToLiveStatus", isDisabling ? "DISABLING" : "DISABLED"));
     }
 
     static CompletableFuture<ObjectNode> tag(Invocation call) {

@@ -14,6 +14,7 @@ import coterie.dynamodb.value.ErrorType;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,11 +41,8 @@ public final class Catalog {
     /** How long a cached description is valid, counted from when its read was sent. */
     private static final long CACHE_NANOS = Loop.SECOND;
 
-    /**
-     * How long a deleted table's name stays reserved. All cached descriptions must expire first, or
-     * a node could acknowledge writes to the deleted table.
-     */
-    private static final long NAME_REUSE_DELAY_NANOS = CACHE_NANOS + CACHE_NANOS / 5;
+    /** All cached descriptions have expired after this long, whichever clock measures it. */
+    private static final long CACHE_EXPIRY_NANOS = CACHE_NANOS + CACHE_NANOS / 5;
 
     private final Loop loop;
     private final LinkedHashMap<String, CacheEntry> cache = new LinkedHashMap<>();
@@ -77,8 +75,22 @@ public final class Catalog {
     /**
      * Returns the table for an item operation. The description is reloaded unless the cache has a
      * usable table, and the index if one is named.
+     *
+     * <p>Its items expire by the time of this call, because the time to live may be disabled while
+     * a request runs.
      */
     public CompletableFuture<Table> get(Scope scope, String name, @Nullable String indexName) {
+        long nowMillis = loop.node.expiryMillis();
+        return getCached(scope, name, indexName)
+                .thenCompose(table ->
+                        nowMillis == Value.NO_TIME && table.timeToLiveAttribute() != null
+                                ? scope.awaitExpiryTime()
+                                        .thenCompose(_ -> get(scope, name, indexName))
+                                : completedFuture(table.asOf(nowMillis)));
+    }
+
+    private CompletableFuture<Table> getCached(
+            Scope scope, String name, @Nullable String indexName) {
         CacheEntry cached = cache.get(name);
         if (cached == null
                 || loop.nanos() - cached.sentNanos() >= CACHE_NANOS
@@ -119,6 +131,21 @@ public final class Catalog {
             cache.pollFirstEntry();
         }
         return cacheEntry.table();
+    }
+
+    /** Completes when all nodes use the changes made so far for their new requests. */
+    public CompletableFuture<Void> awaitCacheExpiry() {
+        return loop.delay(CACHE_EXPIRY_NANOS);
+    }
+
+    /**
+     * Whether a backfill has yet to remove the expiry of a disabled time to live from the items.
+     */
+    public CompletableFuture<Boolean> isDisablingTimeToLive(Scope scope, Table table) {
+        // A node of release 0.10 leaves the ended periods in the description after a backfill.
+        return table.hasEndedPeriods()
+                ? scope.read(Job.keyOf(table.id())).thenApply(Optional::isPresent)
+                : completedFuture(false);
     }
 
     public static DynamoException notFound(String name) {
@@ -230,7 +257,7 @@ public final class Catalog {
         return change(
                 scope,
                 job.table(),
-                TableChanges::activateIndexes,
+                TableChanges::finishBackfill,
                 List.of(new Part(job.key(), jobUnchanged, Tombstone.TOMBSTONE)),
                 0);
     }
@@ -284,14 +311,15 @@ public final class Catalog {
     }
 
     /**
-     * Deletes a table, and completes when its name can be reused. If freeing the name fails, the
-     * deletion still succeeds, and the job that drops the items frees it later.
+     * Deletes a table, and completes when its name can be reused: no node acknowledges writes to
+     * the deleted table by then. If freeing the name fails, the deletion still succeeds, and the
+     * job that drops the items frees it later.
      */
     public CompletableFuture<Table> delete(Scope scope, String name) {
         return change(scope, name, TableChanges::delete)
                 .thenApply(TableChange::after)
                 .thenCompose(table ->
-                        loop.delay(NAME_REUSE_DELAY_NANOS)
+                        awaitCacheExpiry()
                                 .thenCompose(_ -> releaseTableName(scope, name, table.id()))
                                 .handle((_, _) -> table));
     }

@@ -84,7 +84,8 @@ final class EntryCollector {
      */
     private static CompletableFuture<Void> removeIfOrphaned(Scope scope, Key entry, Key item) {
         CompletableFuture<Optional<Found>> existing = scope.read(entry);
-        return existing.thenCompose(_ -> scope.readItem(item))
+        return existing.thenCompose(_ -> scope.read(item))
+                .thenApply(found -> StoredItem.evenIfExpired(found.orElse(null)))
                 .thenCompose(stored -> {
                     if (existing.join().isEmpty() || stored.references(entry)) {
                         return Futures.done();

@@ -7,6 +7,7 @@ import coterie.dynamodb.table.Index;
 import coterie.dynamodb.table.ItemTotals;
 import coterie.dynamodb.table.StorageKeys;
 import coterie.dynamodb.table.Table;
+import coterie.dynamodb.value.Item;
 import coterie.storage.scan.KeyRange;
 import java.util.HashSet;
 import java.util.Set;
@@ -171,9 +172,13 @@ public final class ItemCounter {
         private CompletableFuture<Void> read(RangePages pages, long sinceNanos) {
             return pages.next(PAGE_KEYS, PAGE_BYTES)
                     .thenCompose(entries -> {
+                        Table current = table.asOf(loop.node.expiryMillis());
                         long cost = 0;
                         for (RangeOutcome.Entry entry : entries) {
-                            totals.add(StoredItem.of(entry.strongValue()).item());
+                            Item item = StoredItem.of(current, entry.strongValue()).item();
+                            if (!item.isEmpty()) {
+                                totals.add(item);
+                            }
                             cost += ITEM_COST_BYTES + entry.sizeBytes();
                         }
                         remainingRange = pages.remainingRange();

@@ -12,6 +12,7 @@ import coterie.cluster.api.TransactionRequest;
 import coterie.cluster.api.TransactionRequest.Part;
 import coterie.cluster.register.Condition;
 import coterie.dynamodb.table.StorageKeys;
+import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
 import coterie.ring.Key;
@@ -41,6 +42,7 @@ public final class ItemTransaction {
     private final EntryCollector collector;
     private final ItemRepair repair;
     private final List<Mutation> mutations;
+    private final List<Table> tables;
     private final List<Key> itemKeys;
     private final @Nullable IdempotencyToken token;
     private final long requestBytes;
@@ -80,14 +82,16 @@ public final class ItemTransaction {
         this.collector = collector;
         this.repair = repair;
         this.mutations = mutations;
+        this.tables = mutations.stream().map(Mutation::table).toList();
         this.itemKeys = mutations.stream().map(Mutation::key).toList();
         this.token = token;
         this.requestBytes = scope.reservedBytes();
     }
 
     /** Reads the items at one instant. */
-    static CompletableFuture<List<StoredItem>> read(Scope scope, List<Key> keys) {
-        return snapshot(scope, keys, null).thenApply(found -> decode(scope, keys, found));
+    static CompletableFuture<List<StoredItem>> read(
+            Scope scope, List<Table> tables, List<Key> keys) {
+        return snapshot(scope, keys, null).thenApply(found -> decode(scope, tables, keys, found));
     }
 
     private static List<Key> allKeys(List<Key> items, @Nullable IdempotencyToken token) {
@@ -132,11 +136,12 @@ public final class ItemTransaction {
                 .thenApply(_ -> found);
     }
 
-    private static List<StoredItem> decode(Scope scope, List<Key> keys, Map<Key, Found> found) {
+    private static List<StoredItem> decode(
+            Scope scope, List<Table> tables, List<Key> keys, Map<Key, Found> found) {
         List<StoredItem> items = new ArrayList<>();
         long bytes = 0;
-        for (Key key : keys) {
-            items.add(StoredItem.of(found.get(key)));
+        for (int i = 0; i < keys.size(); i++) {
+            items.add(StoredItem.of(tables.get(i), found.get(keys.get(i))));
             bytes += items.getLast().item().sizeBytes();
             checkSize(bytes);
             scope.reserveMemory(items.getLast().item().heapBytes());
@@ -145,12 +150,9 @@ public final class ItemTransaction {
     }
 
     CompletableFuture<Result> run() {
-        return scope.awaitClusterTimeIf(
-                        token != null
-                                || mutations.stream()
-                                        .anyMatch(mutation ->
-                                                mutation.table().timeToLiveAttribute() != null))
-                .thenCompose(_ -> attempt(false));
+        return token == null
+                ? attempt(false)
+                : scope.awaitTime(scope.loop.node::clusterMillis).thenCompose(_ -> attempt(false));
     }
 
     private CompletableFuture<Result> attempt(boolean isSnapshot) {
@@ -158,12 +160,12 @@ public final class ItemTransaction {
         return (isSnapshot ? snapshot(scope, itemKeys, token) : readEach())
                 .thenCompose(found -> {
                     // A repair changes the item's version, so the commit fails and is retried.
-                    List<StoredItem> stored = decode(scope, itemKeys, found);
-                    return repair.repair(
-                                    mutations.stream().map(Mutation::table).toList(),
-                                    itemKeys,
-                                    stored)
-                            .thenCompose(_ -> evaluateAndCommit(found, stored, isSnapshot));
+                    List<StoredItem> stored = decode(scope, tables, itemKeys, found);
+                    return repair.repair(tables, itemKeys, stored)
+                            .thenCompose(isStale ->
+                                    isStale
+                                            ? attempt(isSnapshot)
+                                            : evaluateAndCommit(found, stored, isSnapshot));
                 });
     }
 

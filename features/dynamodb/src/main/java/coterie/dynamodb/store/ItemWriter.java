@@ -8,7 +8,6 @@ import coterie.dynamodb.value.Item;
 import coterie.ring.Key;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -99,23 +98,19 @@ final class ItemWriter {
         }
         Scope scope = new Scope(loop, start + remainingNanos);
         Table table =
-                Collections.max(
-                                batch,
-                                Comparator.comparingLong(
-                                        waiter -> waiter.mutation().table().revision()))
-                        .mutation()
-                        .table();
+                batch.stream()
+                        .map(waiter -> waiter.mutation().table())
+                        .max(
+                                Comparator.comparingLong(Table::revision)
+                                        .thenComparingLong(Table::asOfMillis))
+                        .orElseThrow();
         boolean isBlindWrite =
                 table.indexes().isEmpty()
                         && batch.stream()
                                 .allMatch(waiter ->
                                         waiter.mutation().kind() == Mutation.Kind.OVERWRITE);
         CompletableFuture<Boolean> attempt =
-                scope.awaitClusterTimeIf(table.timeToLiveAttribute() != null)
-                        .thenCompose(_ ->
-                                isBlindWrite
-                                        ? completedFuture(StoredItem.UNREAD)
-                                        : scope.readItem(key))
+                (isBlindWrite ? completedFuture(StoredItem.UNREAD) : scope.readItem(table, key))
                         .thenCompose(old -> apply(scope, table, old, batch));
         Futures.detach(
                 attempt.handle(

@@ -181,15 +181,12 @@ public final class JobRunner {
                     if (table.id() != job.id()) {
                         throw Catalog.notFound(job.table());
                     }
-                    return scope.awaitClusterTimeIf(table.timeToLiveAttribute() != null)
-                            .thenCompose(_ ->
-                                    Futures.forEach(
-                                            entries, entry -> backfillItem(scope, table, entry)));
+                    return Futures.forEach(entries, entry -> backfillItem(scope, table, entry));
                 });
     }
 
     private CompletableFuture<?> backfillItem(Scope scope, Table table, RangeOutcome.Entry entry) {
-        StoredItem stored = StoredItem.of(entry.strongValue());
+        StoredItem stored = StoredItem.of(table, entry.strongValue());
         return WritePlan.isOutdated(loop.node, table, stored)
                 ? new ItemRepair(store, scope).rewrite(table, entry.key())
                 : Futures.done();

@@ -18,6 +18,12 @@ public interface NodeServices {
     /** The cluster time, or {@link Value#NO_TIME} until the node has received it. */
     long clusterMillis();
 
+    /** The cluster time by which values expire, or {@link Value#NO_TIME} while it is in doubt. */
+    long expiryMillis();
+
+    /** Whether all members can tell that a stored item has expired; see {@link ItemExpiry}. */
+    boolean retainsExpiredItems();
+
     /**
      * The epoch of the last accepted loss of strong keys, or 0 if there is none to recover from.
      */

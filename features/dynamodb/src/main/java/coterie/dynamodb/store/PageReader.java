@@ -13,6 +13,7 @@ import coterie.dynamodb.value.Item;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.scan.KeyRange;
+import coterie.storage.version.Content;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -49,16 +50,20 @@ public final class PageReader {
     private final Deque<RangeOutcome.Entry> fetched = new ArrayDeque<>();
     private @Nullable TruncatedGroup truncatedGroup;
     private byte[] lastOfferedPosition = {};
+
+    /** The last expired item, if it follows all items of the page. */
+    private @Nullable Content lastExpired;
+
     private long bytes;
     private int examinedEntries;
 
     /**
      * The items of a page, in order.
      *
-     * @param mayHaveMore whether the page ended at a limit; as in DynamoDB, the next page may be
-     *     empty
+     * @param lastEvaluated the item after which to continue, if the page ended at a limit; as in
+     *     DynamoDB, the next page may be empty
      */
-    public record Page(List<Item> items, boolean mayHaveMore) {}
+    public record Page(List<Item> items, @Nullable Item lastEvaluated) {}
 
     PageReader(Scope scope, EntryCollector collector, ItemRepair repair, PageRequest request) {
         this.scope = scope;
@@ -142,7 +147,7 @@ public final class PageReader {
                 .exceptionally(failure -> {
                     DynamoException error = Futures.asError(failure);
                     if (mayEndEarly()) {
-                        return new Page(List.copyOf(items), true);
+                        return unfinishedPage();
                     }
                     throw scope.remainingNanos() > 0
                             ? error
@@ -174,10 +179,10 @@ public final class PageReader {
             if (truncatedGroup != null) {
                 truncatedGroup.flush(this::addToPage);
             }
-            return completedFuture(new Page(items, isFull()));
+            return completedFuture(isFull() ? unfinishedPage() : new Page(items, null));
         }
         if (isFull() || mayEndEarly()) {
-            return completedFuture(new Page(items, true));
+            return completedFuture(unfinishedPage());
         }
         // The number of items still needed, plus the number of entries skipped so far.
         int wanted =
@@ -194,9 +199,21 @@ public final class PageReader {
                         wanted - fetched.size(),
                         (int) Math.max(RangePages.SMALL_PAGE_BYTES, MAX_BYTES - bytes))
                 .thenCompose(entries -> {
-                    fetched.addAll(entries);
+                    entries.forEach(this::addFetched);
                     return read(pages);
                 });
+    }
+
+    private void addFetched(RangeOutcome.Entry entry) {
+        if (request.index() != null && StoredItem.hasExpired(request.table(), contentOf(entry))) {
+            examinedEntries++;
+        } else {
+            fetched.add(entry);
+        }
+    }
+
+    private static Content contentOf(RangeOutcome.Entry entry) {
+        return requireNonNull(entry.strongValue()).content();
     }
 
     private RangeOutcome.Entry nextEntry() {
@@ -204,24 +221,55 @@ public final class PageReader {
         return fetched.remove();
     }
 
+    private Page unfinishedPage() {
+        return new Page(
+                List.copyOf(items),
+                lastExpired == null ? items.getLast() : StoredItem.attributesOf(lastExpired));
+    }
+
     private boolean mayEndEarly() {
         return (request.limit() == Integer.MAX_VALUE && items.size() >= AMPLE_ITEMS)
                 ? scope.isPastHalfTimeout()
-                : items.size() >= MIN_ITEMS_TO_END_EARLY && scope.remainingNanos() < Loop.SECOND;
+                : (items.size() >= MIN_ITEMS_TO_END_EARLY || lastExpired != null)
+                        && scope.remainingNanos() < Loop.SECOND;
     }
 
     /** Items join the page only after their repair, because a failure may end the page early. */
     private CompletableFuture<Void> offerFetchedItems() {
+        List<RangeOutcome.Entry> entries = new ArrayList<>();
         Map<Key, StoredItem> decoded = new LinkedHashMap<>();
         long heapBytes = 0;
         while (!fetched.isEmpty() && heapBytes < MAX_BYTES) {
             RangeOutcome.Entry entry = nextEntry();
-            StoredItem stored = StoredItem.of(entry.strongValue());
+            StoredItem stored = StoredItem.of(request.table(), entry.strongValue());
+            entries.add(entry);
             decoded.put(entry.key(), stored);
             heapBytes += stored.item().heapBytes();
         }
-        return repair.repair(request.table(), decoded)
-                .thenRun(() -> decoded.forEach((key, stored) -> offer(key.bytes(), stored.item())));
+        return repair.repairPage(request.table(), decoded)
+                .thenRun(() -> {
+                    for (RangeOutcome.Entry entry : entries) {
+                        Item item = requireNonNull(decoded.get(entry.key())).item();
+                        if (item.isEmpty()) {
+                            skipExpired(entry);
+                        } else {
+                            offer(entry.key().bytes(), item);
+                        }
+                    }
+                });
+    }
+
+    /** A page can end at an expired item, or a long run of them would time out on every attempt. */
+    private void skipExpired(RangeOutcome.Entry entry) {
+        if (truncatedGroup != null) {
+            if (StorageKeys.isTruncated(entry.key().bytes())) {
+                return;
+            }
+            truncatedGroup.flush(this::addToPage);
+        }
+        if (!isFull()) {
+            lastExpired = contentOf(entry);
+        }
     }
 
     /** Reads the items of the next few index entries. */
@@ -231,7 +279,7 @@ public final class PageReader {
         CompletableFuture<Void> inOrder = Futures.done();
         while (!fetched.isEmpty() && reads.size() < count) {
             RangeOutcome.Entry entry = nextEntry();
-            Key itemKey = Key.of(bucket, requireNonNull(entry.strongValue()).content().bytes());
+            Key itemKey = Key.of(bucket, contentOf(entry).bytes());
             inOrder =
                     inOrder.thenAcceptBoth(
                             reads.computeIfAbsent(
@@ -268,6 +316,7 @@ public final class PageReader {
         if (!isFull()) {
             scope.reserveMemory(item.heapBytes());
             items.add(item);
+            lastExpired = null;
             bytes += item.sizeBytes();
         }
     }

@@ -18,6 +18,7 @@ import coterie.cluster.api.TransactionRequest;
 import coterie.cluster.api.TransactionRequest.Part;
 import coterie.cluster.environment.Backoff;
 import coterie.cluster.register.Condition;
+import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
 import coterie.features.strong.transaction.TransactionRecord;
@@ -37,6 +38,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,14 +117,19 @@ public final class Scope {
         reduceReservationTo(0);
     }
 
-    /** Waits for cluster time, if the caller needs it. */
-    CompletableFuture<Void> awaitClusterTimeIf(boolean isNeeded) {
-        if (!isNeeded || loop.node.clusterMillis() != Value.NO_TIME) {
-            return Futures.done();
+    /** Returns the time by which items expire, as soon as the node has it. */
+    public CompletableFuture<Long> awaitExpiryTime() {
+        return awaitTime(loop.node::expiryMillis);
+    }
+
+    CompletableFuture<Long> awaitTime(LongSupplier clock) {
+        long millis = clock.getAsLong();
+        if (millis != Value.NO_TIME) {
+            return completedFuture(millis);
         }
         return isPastHalfTimeout()
                 ? failedFuture(serverError(Failure.NotReady.NO_CLUSTER_TIME))
-                : loop.delay(POLL_NANOS).thenCompose(_ -> awaitClusterTimeIf(true));
+                : loop.delay(POLL_NANOS).thenCompose(_ -> awaitTime(clock));
     }
 
     CompletableFuture<Optional<Found>> read(Key key) {
@@ -157,8 +164,8 @@ public final class Scope {
                 });
     }
 
-    CompletableFuture<StoredItem> readItem(Key key) {
-        return read(key).thenApply(found -> StoredItem.of(found.orElse(null)));
+    CompletableFuture<StoredItem> readItem(Table table, Key key) {
+        return read(key).thenApply(found -> StoredItem.of(table, found.orElse(null)));
     }
 
     /**

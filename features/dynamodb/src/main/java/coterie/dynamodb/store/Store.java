@@ -1,5 +1,7 @@
 package coterie.dynamodb.store;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.Item;
 import coterie.ring.Key;
@@ -67,11 +69,17 @@ public final class Store {
 
     /** Reads items at one instant. Each key belongs to the table at the same position. */
     public CompletableFuture<List<Item>> snapshot(Scope scope, List<Table> tables, List<Key> keys) {
-        return ItemTransaction.read(scope, keys)
+        return ItemTransaction.read(scope, tables, keys)
                 .thenCompose(items ->
                         new ItemRepair(this, scope)
                                 .repair(tables, keys, items)
-                                .thenApply(_ -> items.stream().map(StoredItem::item).toList()));
+                                .thenCompose(isStale ->
+                                        isStale
+                                                ? snapshot(scope, tables, keys)
+                                                : completedFuture(
+                                                        items.stream()
+                                                                .map(StoredItem::item)
+                                                                .toList())));
     }
 
     /**

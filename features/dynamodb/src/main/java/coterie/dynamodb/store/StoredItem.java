@@ -2,6 +2,7 @@ package coterie.dynamodb.store;
 
 import coterie.cluster.api.StrongOutcome.Found;
 import coterie.cluster.register.Condition;
+import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.Item;
 import coterie.dynamodb.value.ItemCodec;
 import coterie.ring.Key;
@@ -9,7 +10,6 @@ import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.version.Content;
-import coterie.storage.version.Value;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -20,28 +20,45 @@ import org.jspecify.annotations.Nullable;
  * An item as it was read. Its stored form is a format byte, a varint count of index entries, each
  * entry's index id and nonce, and the attributes.
  *
- * @param item empty if there is none
+ * @param item empty if there is none, or it has expired
  * @param indexEntryNonces identify the item's current entry in each index, by the index's id
  * @param unchanged the condition that nobody has written the item since
  */
 public record StoredItem(
-        Item item, Map<Long, Long> indexEntryNonces, long expiresAtMillis, Condition unchanged) {
+        Item item, Map<Long, Long> indexEntryNonces, ItemExpiry expiry, Condition unchanged) {
     private static final int FORMAT = 1;
 
     static final StoredItem ABSENT =
-            new StoredItem(Item.EMPTY, Map.of(), Value.NEVER, Condition.Absent.ABSENT);
+            new StoredItem(Item.EMPTY, Map.of(), ItemExpiry.NEVER, Condition.Absent.ABSENT);
 
     /** A placeholder for the old item in a blind write, which does not read it. */
     static final StoredItem UNREAD =
-            new StoredItem(Item.EMPTY, Map.of(), Value.NEVER, Condition.Always.ALWAYS);
+            new StoredItem(Item.EMPTY, Map.of(), ItemExpiry.NEVER, Condition.Always.ALWAYS);
 
-    static StoredItem of(@Nullable Found found) {
+    static StoredItem of(Table table, @Nullable Found found) {
+        if (found == null || !hasExpired(table, found.content())) {
+            return evenIfExpired(found);
+        }
+        // Its index entries expire by themselves.
+        return new StoredItem(
+                Item.EMPTY,
+                Map.of(),
+                ItemExpiry.of(found.content()),
+                new Condition.Unchanged(found.version()));
+    }
+
+    static StoredItem evenIfExpired(@Nullable Found found) {
         return found == null
                 ? ABSENT
                 : decode(found.content(), new Condition.Unchanged(found.version()));
     }
 
-    /** Decodes the attributes of a stored item, for readers outside a running node. */
+    /** Whether an item or index entry has expired, although storage still has it. */
+    public static boolean hasExpired(Table table, Content content) {
+        return ItemExpiry.of(content).hasPassed(table);
+    }
+
+    /** Decodes the attributes of a stored item, even if it has expired. */
     public static Item attributesOf(Content content) {
         return decode(content, Condition.Always.ALWAYS).item();
     }
@@ -58,13 +75,13 @@ public record StoredItem(
                 indexEntryNonces.put(in.u64(), in.u64());
             }
             return new StoredItem(
-                    ItemCodec.decode(in), indexEntryNonces, content.expiresAtMillis(), unchanged);
+                    ItemCodec.decode(in), indexEntryNonces, ItemExpiry.of(content), unchanged);
         } catch (MalformedException e) {
             throw new IllegalStateException("a stored item cannot be decoded", e);
         }
     }
 
-    static Content encode(Item item, SortedMap<Long, Long> indexEntryNonces, long expiresAtMillis) {
+    static Content encode(Item item, SortedMap<Long, Long> indexEntryNonces, ItemExpiry expiry) {
         Output out = new Output((int) (item.sizeBytes() + 4 * item.valueCount()) + 64);
         out.u8(FORMAT);
         out.varint(indexEntryNonces.size());
@@ -73,7 +90,7 @@ public record StoredItem(
             out.u64(nonce);
         });
         ItemCodec.encode(out, item);
-        return new Content("", out.toBytes(), expiresAtMillis);
+        return expiry.applyTo(out.toBytes());
     }
 
     /** Whether the item references this index entry. An entry's key ends with its nonce. */

@@ -5,10 +5,8 @@ import coterie.cluster.register.Condition;
 import coterie.dynamodb.table.Index;
 import coterie.dynamodb.table.StorageKeys;
 import coterie.dynamodb.table.Table;
-import coterie.dynamodb.value.AttributeType;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.Item;
-import coterie.dynamodb.value.Scalar;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
@@ -33,16 +31,10 @@ import java.util.function.Supplier;
  * written.
  */
 final class WritePlan {
-    /** Entries outlive their item by more than the error of cluster time. */
-    private static final long INDEX_ENTRY_EXTRA_TTL_MILLIS = 60_000;
-
-    /** DynamoDB ignores an expiry time that is more than five years in the past. */
-    private static final long MAX_EXPIRY_AGE_MILLIS = 1_826L * 24 * 3_600_000;
-
     private final Key key;
     private final StoredItem old;
     private final Item item;
-    private final long expiresAtMillis;
+    private final ItemExpiry expiry;
     private final SortedMap<Long, Long> nonces = new TreeMap<>();
     private final List<Key> added = new ArrayList<>();
     private final List<Key> removed = new ArrayList<>();
@@ -52,12 +44,12 @@ final class WritePlan {
      */
     private final List<Key> entriesWithOldExpiry = new ArrayList<>();
 
-    /** If the table has a time to live, the node must have cluster time. */
-    WritePlan(Loop loop, Table table, Key key, StoredItem old, Item item) {
+    /** A new item that is already due is deleted instead. */
+    WritePlan(Loop loop, Table table, Key key, StoredItem old, Item newItem) {
         this.key = key;
         this.old = old;
-        this.item = item;
-        this.expiresAtMillis = expiry(loop.node, table, item);
+        this.expiry = ItemExpiry.of(loop.node, table, newItem);
+        this.item = expiry.dueMillis() <= table.asOfMillis() ? Item.EMPTY : newItem;
         for (Index index : table.indexes()) {
             Long oldNonce = old.indexEntryNonces().get(index.id());
             byte[] position =
@@ -70,7 +62,7 @@ final class WritePlan {
                         StorageKeys.position(
                                 index.keyAttributes(), table.keyAttributes(), old.item());
                 boolean stays = Arrays.equals(position, oldPosition);
-                if (stays && expiresAtMillis == old.expiresAtMillis()) {
+                if (stays && expiry.equals(old.expiry())) {
                     nonces.put(index.id(), oldNonce);
                     continue;
                 }
@@ -94,23 +86,9 @@ final class WritePlan {
                         .array());
     }
 
-    private static long expiry(NodeServices node, Table table, Item item) {
-        String attribute = table.timeToLiveAttribute();
-        if (attribute == null
-                || !(item.get(attribute) instanceof Scalar seconds)
-                || seconds.type() != AttributeType.N) {
-            return Value.NEVER;
-        }
-        long millis = (long) (seconds.decimal().doubleValue() * 1_000);
-        boolean isPlausible =
-                millis >= Math.max(0, node.clusterMillis() - MAX_EXPIRY_AGE_MILLIS)
-                        && millis <= Value.MAX_EXPIRY_MILLIS - INDEX_ENTRY_EXTRA_TTL_MILLIS;
-        return isPlausible ? millis : Value.NEVER;
-    }
-
     /**
-     * Whether the item was written with an earlier description, and so lacks an index entry or has
-     * the wrong expiry.
+     * Whether the item has expired, or was written with an earlier description, and so lacks an
+     * index entry or has the wrong expiry.
      */
     static boolean isOutdated(NodeServices node, Table table, StoredItem stored) {
         for (Index index : table.indexes()) {
@@ -119,15 +97,11 @@ final class WritePlan {
                 return true;
             }
         }
-        boolean isExpiryKnown =
-                table.timeToLiveAttribute() == null || node.clusterMillis() != Value.NO_TIME;
-        return isExpiryKnown && stored.expiresAtMillis() != expiry(node, table, stored.item());
+        return !stored.expiry().isEquivalentTo(ItemExpiry.of(node, table, stored.item()), table);
     }
 
     private Value value() {
-        return item.isEmpty()
-                ? Tombstone.TOMBSTONE
-                : StoredItem.encode(item, nonces, expiresAtMillis);
+        return item.isEmpty() ? Tombstone.TOMBSTONE : StoredItem.encode(item, nonces, expiry);
     }
 
     Part toTransactionPart() {
@@ -179,11 +153,6 @@ final class WritePlan {
     }
 
     private Content entryContent() {
-        return new Content(
-                "",
-                key.bytes(),
-                expiresAtMillis == Value.NEVER
-                        ? Value.NEVER
-                        : expiresAtMillis + INDEX_ENTRY_EXTRA_TTL_MILLIS);
+        return expiry.ofIndexEntries().applyTo(key.bytes());
     }
 }

@@ -6,6 +6,7 @@ import coterie.dynamodb.value.AttributeType;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.Item;
 import coterie.ring.Key;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It is stored as a JSON object. {@code Table} is what {@code DescribeTable} returns. The other
  * fields are {@code Format}, {@code Revision}, {@code Id}, {@code IndexIds}, {@code Tags}, {@code
- * NextCount}, {@code LossEpoch} and {@code TimeToLiveAttribute}, and those of {@link
- * NoOpTableOptions}.
+ * NextCount}, {@code LossEpoch}, {@code TimeToLiveAttribute}, {@code TimeToLivePeriod} and {@code
+ * EndedPeriods}, and those of {@link NoOpTableOptions}.
  */
 public final class Table {
     /** Format 1 has the same layout, and lacks only some optional fields. */
@@ -32,18 +33,32 @@ public final class Table {
     static final String GLOBAL_INDEXES = "GlobalSecondaryIndexes";
     static final String LOCAL_INDEXES = "LocalSecondaryIndexes";
 
+    /** When each period of the time to live ended, until the backfill has finished. */
+    static final String ENDED_PERIODS = "EndedPeriods";
+
     private final ObjectNode stored;
     private final String bucket;
     private final List<KeyAttribute> keyAttributes;
-    private final List<Index> indexes = new ArrayList<>();
+    private final List<Index> indexes;
+    private final long asOfMillis;
 
     Table(ObjectNode stored) {
         this.stored = stored;
         this.bucket = StorageKeys.bucket(id());
         this.keyAttributes = parseKeys(description());
+        this.indexes = new ArrayList<>();
+        this.asOfMillis = Value.NO_TIME;
         description().path(GLOBAL_INDEXES).forEach(index -> indexes.add(parseIndex(index, true)));
         description().path(LOCAL_INDEXES).forEach(index -> indexes.add(parseIndex(index, false)));
         stored.put("Format", FORMAT);
+    }
+
+    private Table(Table table, long asOfMillis) {
+        this.stored = table.stored;
+        this.bucket = table.bucket;
+        this.keyAttributes = table.keyAttributes;
+        this.indexes = table.indexes;
+        this.asOfMillis = asOfMillis;
     }
 
     private List<KeyAttribute> parseKeys(JsonNode tableOrIndex) {
@@ -153,6 +168,33 @@ public final class Table {
 
     public @Nullable String timeToLiveAttribute() {
         return stored.path("TimeToLiveAttribute").textValue();
+    }
+
+    /** Identifies the time between enabling and disabling the time to live. */
+    public String timeToLivePeriod() {
+        return stored.path("TimeToLivePeriod").asText("0");
+    }
+
+    /** Whether items may still have the expiry of a time to live that was disabled. */
+    public boolean hasEndedPeriods() {
+        return stored.has(ENDED_PERIODS);
+    }
+
+    /** The same table, whose items expire by this cluster time. */
+    public Table asOf(long millis) {
+        return new Table(this, millis);
+    }
+
+    /** The time that was given to {@link #asOf}, or {@link Value#NO_TIME}. */
+    public long asOfMillis() {
+        return asOfMillis;
+    }
+
+    /** The items of a period have expired if they were due by this time. */
+    public long expiredThroughMillis(String period) {
+        return timeToLiveAttribute() != null && period.equals(timeToLivePeriod())
+                ? asOfMillis
+                : stored.path(ENDED_PERIODS).path(period).asLong(Value.NO_TIME);
     }
 
     /** The wall-clock time before which no node starts to count the items. */

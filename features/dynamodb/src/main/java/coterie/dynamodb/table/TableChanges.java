@@ -239,15 +239,17 @@ public final class TableChanges {
                 });
     }
 
-    public static Table activateIndexes(Table old) {
-        return old.nextRevision(stored ->
-                stored.withObjectProperty("Table")
-                        .put("TableStatus", "ACTIVE")
-                        .path(Table.GLOBAL_INDEXES)
-                        .forEach(index ->
-                                ((ObjectNode) index)
-                                        .put("IndexStatus", "ACTIVE")
-                                        .remove("Backfilling")));
+    public static Table finishBackfill(Table old) {
+        return old.nextRevision(stored -> {
+            stored.remove(Table.ENDED_PERIODS);
+            stored.withObjectProperty("Table")
+                    .put("TableStatus", "ACTIVE")
+                    .path(Table.GLOBAL_INDEXES)
+                    .forEach(index ->
+                            ((ObjectNode) index)
+                                    .put("IndexStatus", "ACTIVE")
+                                    .remove("Backfilling"));
+        });
     }
 
     public static Table delete(Table old) {
@@ -260,7 +262,8 @@ public final class TableChanges {
                 stored -> stored.withObjectProperty("Table").put("TableStatus", "DELETING"));
     }
 
-    public static Table setTimeToLive(Table old, String attribute, boolean isEnabled) {
+    public static Table setTimeToLive(
+            Table old, String attribute, boolean isEnabled, long clusterMillis) {
         String current = old.timeToLiveAttribute();
         if (current != null && !current.equals(attribute)) {
             throw validation(
@@ -270,8 +273,15 @@ public final class TableChanges {
         if (isEnabled == (current != null)) {
             throw validation("TimeToLive is already {}", isEnabled ? "enabled" : "disabled");
         }
-        return old.nextRevision(
-                stored -> stored.put("TimeToLiveAttribute", isEnabled ? attribute : null));
+        return old.nextRevision(stored -> {
+            stored.put("TimeToLiveAttribute", isEnabled ? attribute : null);
+            if (isEnabled) {
+                stored.put("TimeToLivePeriod", Long.toString(old.revision() + 1));
+            } else {
+                stored.withObjectProperty(Table.ENDED_PERIODS)
+                        .put(old.timeToLivePeriod(), clusterMillis);
+            }
+        });
     }
 
     public static Table tag(Table old, JsonNode tags) {
