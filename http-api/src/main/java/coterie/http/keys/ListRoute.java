@@ -161,7 +161,7 @@ public final class ListRoute {
         return new ListRequest(
                 bucket,
                 parsePrefix(parameters),
-                parseKeyParameter(parameters, "after"),
+                RangeQuery.parseBound(parameters, "after", bucket),
                 Math.min(
                         maxKeys,
                         parameters.number("limit", 1, ListRequest.MAX_LIMIT, DEFAULT_LIMIT)),

@@ -1,5 +1,6 @@
 package coterie.http.keys;
 
+import coterie.http.protocol.PercentEncoding;
 import coterie.http.protocol.QueryParameters;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.Key;
@@ -33,8 +34,8 @@ final class RangeQuery {
             return null;
         }
         byte[] prefix = ListRoute.parsePrefix(parameters);
-        byte[] from = ListRoute.parseKeyParameter(parameters, "from");
-        byte[] after = ListRoute.parseKeyParameter(parameters, "after");
+        byte[] from = parseBound(parameters, "from", bucket);
+        byte[] after = parseBound(parameters, "after", bucket);
         if (from != null && after != null) {
             throw invalidParameter("from cannot be combined with after");
         }
@@ -43,8 +44,32 @@ final class RangeQuery {
                 partition(bucket, prefix, parameters, partitioner),
                 prefix,
                 after == null ? from : KeyRange.successor(after),
-                ListRoute.parseKeyParameter(parameters, "before"),
+                parseBound(parameters, "before", bucket),
                 parameters.flag("reverse"));
+    }
+
+    /**
+     * Parses a bound of a range read or listing. If the prefix names a collection, a bound outside
+     * it would select all keys or none, so it is probably only the end of a key.
+     */
+    static byte @Nullable [] parseBound(QueryParameters parameters, String name, String bucket) {
+        byte[] bound = ListRoute.parseKeyParameter(parameters, name);
+        byte[] prefix = ListRoute.parsePrefix(parameters);
+        // A client may begin with an empty cursor.
+        if (bound == null
+                || (bound.length == 0 && !name.equals("before"))
+                || !Key.isWithinOneCollection(bucket, prefix)) {
+            return bound;
+        }
+        String prefixText = PercentEncoding.encode(prefix);
+        String collection = prefixText.substring(0, prefixText.indexOf('/') + 1);
+        String boundText = PercentEncoding.encode(bound);
+        if (!boundText.startsWith(collection)) {
+            throw invalidParameter(
+                    "%s is '%s', but with the prefix '%s' it must be a whole key that begins with '%s'"
+                            .formatted(name, boundText, prefixText, collection));
+        }
+        return bound;
     }
 
     private static PartitionId partition(

@@ -36,13 +36,18 @@ class RangeRoutesTest {
             {"b@?before=a", "before requires"},
             {"b@?partition=0", "partition requires"},
             {"b@?values=false&reverse=true", "reverse requires"},
-            {range + "from=a&after=a", "from cannot"},
+            {range + "from=c/a&after=c/a", "from cannot"},
             {range + "partition=" + api.store.ring().partitioner().partitions(), "partition is"},
             {range + "partition=-1", "partition is"},
             {range + "reverse=1", "reverse is"},
             {range + "limit=0", "limit is"},
             {range + "limit=1001", "limit is"},
             {range + "before=" + "k".repeat(401), "before has"},
+            {range + "after=t", "after is 't', but with the prefix 'c/'"},
+            {range + "from=c", "from is 'c'"},
+            {range + "before=cd/a&reverse=true", "before is 'cd/a'"},
+            {range + "before=", "before is ''"},
+            {"b@?prefix=c/a&after=b", "after is 'b', but with the prefix 'c/a'"},
             {"a@b", "bucket 'a@b'"},
             {"~b@?values=true&partition=0", "bucket '~b@'"}
         };
@@ -63,10 +68,24 @@ class RangeRoutesTest {
         RawClient.Response page =
                 api.request(
                         "GET",
-                        "/v1/kv/b@?values=true&prefix=c/&limit=1000&after=" + "a".repeat(400));
+                        "/v1/kv/b@?values=true&prefix=c/&limit=1000&after=c/" + "a".repeat(398));
 
         assertThat(page.json().path("keys"))
                 .containsExactly(api.request("GET", "/v1/kv/b@/c/k").json());
+    }
+
+    @Test
+    void boundMayLieOutsideThePrefixWithinItsCollection() {
+        api.put("/v1/kv/b@/c/k1", "one");
+
+        for (String bounds : List.of("from=c/", "after=", "after=c/a&before=c/z/%25FF")) {
+            assertThat(
+                            api.request("GET", "/v1/kv/b@?values=true&prefix=c/k&" + bounds)
+                                    .json()
+                                    .findValuesAsText("key"))
+                    .as(bounds)
+                    .containsExactly("c/k1");
+        }
     }
 
     @Test
