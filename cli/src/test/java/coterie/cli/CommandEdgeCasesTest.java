@@ -359,6 +359,7 @@ class CommandEdgeCasesTest {
                         false,
                         null,
                         null,
+                        null,
                         List.of());
 
         assertThat(new RingChangeWatcher(new ApiClient(url), plan).awaitEnd()).isZero();

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param change null in a cancellation if the node had not yet learned of the cancelled change
  * @param cost null in a cancellation
  * @param loss null if every key keeps a replica
+ * @param risk null if no further bucket can lose a write
  */
 public record PlanDocument(
         long epoch,
@@ -19,6 +20,7 @@ public record PlanDocument(
         boolean cancelled,
         @JsonUnwrapped @Nullable Cost cost,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Loss loss,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Risk risk,
         List<Move> moves) {
 
     public record Cost(
@@ -36,6 +38,15 @@ public record PlanDocument(
      * @param defaultBuckets whether the buckets without properties are affected too
      */
     public record Loss(int maxN, List<String> buckets, boolean defaultBuckets) {}
+
+    /**
+     * The keys that keep a replica, but whose acknowledged writes may be only on abandoned members.
+     *
+     * @param buckets the affected buckets with properties, except those of the {@link Loss}
+     * @param defaultBuckets whether the same holds for the buckets without properties
+     * @param strongKeys whether some strong keys lose the majority of their replicas
+     */
+    public record Risk(List<String> buckets, boolean defaultBuckets, boolean strongKeys) {}
 
     public record Move(int partition, String from, String to) {}
 

@@ -34,13 +34,29 @@ function movesSummary(plan) {
   ];
 }
 
+/** @param {{buckets: string[], defaultBuckets: boolean, strongKeys?: boolean}} affected */
+function bucketNames({ buckets, defaultBuckets, strongKeys }) {
+  const groups = [defaultBuckets && "all without properties", strongKeys && "all with strong keys"];
+  return [...buckets, ...groups.filter(Boolean)].join(", ");
+}
+
 /** @param {Plan} plan */
 function lossSummary({ loss }) {
   if (!loss) return null;
-  const buckets = [...loss.buckets, ...(loss.defaultBuckets ? ["all without properties"] : [])].join(", ");
+  const buckets = bucketNames(loss);
   return buckets
     ? h("p", { class: "warn" }, `Buckets that will lose keys with N up to ${loss.maxN}: ${buckets}.`)
-    : h("p", {}, `No bucket will lose keys, unless they were written with N up to ${loss.maxN}.`);
+    : h("p", {}, `Keys that a request wrote with N up to ${loss.maxN} may be lost.`);
+}
+
+/** @param {Plan} plan */
+function riskSummary({ risk }) {
+  if (!risk) return null;
+  return h(
+    "p",
+    { class: "warn" },
+    `Buckets that may lose acknowledged writes, because the removed members hold a write quorum: ${bucketNames(risk)}.`,
+  );
 }
 
 /** What the node has made of the request. @param {Plan} plan */
@@ -91,7 +107,7 @@ export function openPlanDialog(operation, onStarted) {
       throw failure;
     });
     if (requestJson !== JSON.stringify(operation.request()) || !dialog.open) return;
-    const planJson = JSON.stringify([requestJson, plan.change, plan.moves, plan.loss]);
+    const planJson = JSON.stringify([requestJson, plan.change, plan.moves, plan.loss, plan.risk]);
     if (displayedPlanJson === planJson) {
       const startedPlan = await sendRequest(false);
       dialog.close();
@@ -103,6 +119,7 @@ export function openPlanDialog(operation, onStarted) {
       displayedPlanJson !== null && h("p", { class: "warn" }, "The plan has changed, so nothing has begun."),
       changeSummary(plan),
       lossSummary(plan),
+      riskSummary(plan),
       movesSummary(plan),
     );
     show(submitButton, operation.action ?? "Begin the change");

@@ -14,6 +14,7 @@
  * @typedef {{partition: number, primaries: string[], fallbacks: string[]}} PreferenceList
  * @typedef {{epoch: number, change: ?PlannedChange, cancelled: boolean, estimatedBytes?: ?number,
  *   loss?: {maxN: number, buckets: string[], defaultBuckets: boolean},
+ *   risk?: {buckets: string[], defaultBuckets: boolean, strongKeys: boolean},
  *   moves: {partition: number, from: string, to: string}[]}} Plan
  * @typedef {"safe" | "unknown" | "degraded" | "at-risk"} Verdict
  * @typedef {{round: number, running: boolean, exchangesDone: number, exchangesTotal: number,

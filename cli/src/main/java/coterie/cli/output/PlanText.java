@@ -41,6 +41,10 @@ public final class PlanText {
         if (loss != null) {
             lines.add(describeLoss(loss));
         }
+        PlanDocument.Risk risk = plan.risk();
+        if (risk != null) {
+            lines.add(describeRisk(risk));
+        }
         if (isDryRun && !plan.moves().isEmpty()) {
             new TextTable<>(plan.moves())
                     .column("PARTITION", PlanDocument.Move::partition)
@@ -53,14 +57,29 @@ public final class PlanText {
     }
 
     private static String describeLoss(PlanDocument.Loss loss) {
-        List<String> buckets = new ArrayList<>(loss.buckets());
-        if (loss.defaultBuckets()) {
-            buckets.add("all without properties");
-        }
+        List<String> buckets = bucketNames(loss.buckets(), loss.defaultBuckets());
         return buckets.isEmpty()
-                ? "no bucket will lose keys, unless they were written with N up to " + loss.maxN()
+                ? "keys that a request wrote with N up to " + loss.maxN() + " may be lost"
                 : "buckets that will lose keys with N up to %s: %s"
                         .formatted(loss.maxN(), String.join(", ", buckets));
+    }
+
+    private static String describeRisk(PlanDocument.Risk risk) {
+        List<String> buckets = bucketNames(risk.buckets(), risk.defaultBuckets());
+        if (risk.strongKeys()) {
+            buckets.add("all with strong keys");
+        }
+        return "warning: buckets that may lose acknowledged writes, because the removed members"
+                + " hold a write quorum: "
+                + String.join(", ", buckets);
+    }
+
+    private static List<String> bucketNames(List<String> named, boolean hasDefaultBuckets) {
+        List<String> buckets = new ArrayList<>(named);
+        if (hasDefaultBuckets) {
+            buckets.add("all without properties");
+        }
+        return buckets;
     }
 
     /** Describes the requested change, such as {@code replace n2 by n5}. */

@@ -112,9 +112,20 @@ class RingChangeCommandsTest {
     @Test
     void planNamesTheBucketsThatLoseKeys() {
         assertThat(outputWithLoss("{'maxN':1,'buckets':[],'defaultBuckets':false}"))
-                .contains("no bucket will lose keys, unless they were written with N up to 1\n");
+                .contains("keys that a request wrote with N up to 1 may be lost\n")
+                .doesNotContain("warning");
         assertThat(outputWithLoss("{'maxN':3,'buckets':['a','b'],'defaultBuckets':true}"))
                 .contains("will lose keys with N up to 3: a, b, all without properties");
+    }
+
+    @Test
+    void planWarnsOfWritesThatOnlyTheRemovedMembersMayHave() {
+        String risk = "'risk':{'buckets':['a'],'defaultBuckets':true,'strongKeys':true}";
+
+        assertThat(outputWithLoss("null," + risk))
+                .contains(
+                        "warning: buckets that may lose acknowledged writes",
+                        ": a, all without properties, all with strong keys\n");
     }
 
     private String outputWithLoss(String loss) {

@@ -10,16 +10,11 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.RebalancePlan;
-import coterie.ring.Replicas;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
 import coterie.ring.Transfer;
 import coterie.storage.StorageStatistics;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the partition transfers that a ring change causes, and estimates their size. */
@@ -54,6 +49,10 @@ final class RingPlan {
         int n = Math.min(BucketProperties.DEFAULT.n(), from.nonStandbyCount());
         RebalancePlan rebalancePlan = RebalancePlan.between(from, to, n);
         int transferCount = rebalancePlan.transfers().size();
+        RemovalRisk removal =
+                change.treatsDepartingAsDead()
+                        ? new RemovalRisk(change.departingMembers(), from, after)
+                        : null;
         return new PlanDocument(
                 membership.epoch().value(),
                 ChangeDocument.of(change),
@@ -65,38 +64,9 @@ final class RingPlan {
                         rebalancePlan.minMovedPartitions(),
                         transferCount,
                         estimateBytes(transferCount, from, n, self, storage)),
-                change.treatsDepartingAsDead()
-                        ? loss(change.departingMembers(), from, after)
-                        : null,
+                removal == null ? null : removal.loss(),
+                removal == null ? null : removal.risk(),
                 rebalancePlan.transfers().stream().map(RingPlan::move).toList());
-    }
-
-    /** A damaged replica does not count, because it may lack any key. */
-    private static PlanDocument.@Nullable Loss loss(
-            List<NodeId> dead, Ring ring, ClusterMetadata metadata) {
-        int maxN = 0;
-        for (PartitionId partition : ring.partitioner().all()) {
-            Predicate<NodeId> isGone =
-                    node ->
-                            dead.contains(node)
-                                    || metadata.losses().damagedOn(node).contains(partition);
-            for (int n = maxN + 1; n <= Replicas.MAX_COUNT; n++) {
-                List<NodeId> replicas = ring.replicas(partition).nodes(n);
-                if (replicas.stream().allMatch(isGone) && !Collections.disjoint(replicas, dead)) {
-                    maxN = n;
-                }
-            }
-        }
-        if (maxN == 0) {
-            return null;
-        }
-        List<String> buckets = new ArrayList<>();
-        for (Map.Entry<String, BucketProperties> bucket : metadata.buckets().entrySet()) {
-            if (bucket.getValue().lowestN() <= maxN) {
-                buckets.add(bucket.getKey());
-            }
-        }
-        return new PlanDocument.Loss(maxN, buckets, metadata.defaults().n() <= maxN);
     }
 
     /** A cancellation moves nothing, because the previous owners still have their partitions. */
@@ -105,7 +75,14 @@ final class RingPlan {
         ChangeDocument change = cancelled == null ? null : ChangeDocument.of(cancelled.change());
         Membership membership = after.membership();
         return new PlanDocument(
-                membership.epoch().value(), change, step(membership), true, null, null, List.of());
+                membership.epoch().value(),
+                change,
+                step(membership),
+                true,
+                null,
+                null,
+                null,
+                List.of());
     }
 
     private static PlanDocument.Move move(Transfer transfer) {

@@ -239,6 +239,25 @@ class MemberRoutesTest {
     }
 
     @Test
+    void planWarnsIfTheRemovedMembersHoldAWriteQuorum() {
+        api.store.commit(new Command.SetStrongCopies(3));
+        api.store.commit(new Command.SetDisk(new NodeId("n1"), 1));
+        String preview = "/remove?force=true&dryRun=true";
+
+        assertThat(post(N3_PATH + preview).json().has("risk")).isFalse();
+        assertThat(post(N2_PATH + ",n3" + preview).json().get("risk"))
+                .hasToString("{\"buckets\":[],\"defaultBuckets\":true,\"strongKeys\":true}");
+        assertThat(post(N2_PATH + ",n3/leave?force=true&dryRun=true").json().has("risk")).isFalse();
+        api.send("PUT", "/v1/buckets/fast", "{\"w\":1}");
+        join(api, "n5", 0);
+        assertThat(
+                        api.send("POST", N3_PATH + "/replace", "{\"by\":\"n5\"}")
+                                .json()
+                                .at("/risk/buckets"))
+                .hasToString("[\"fast\"]");
+    }
+
+    @Test
     void onlyStandbyCanReplaceMember() {
         join(api, "n5", 0);
         assertThat(cluster().at("/members/4/state").asText()).isEqualTo("standby");

@@ -78,6 +78,7 @@ class ConsoleChangeTest {
         try (Browser browser = new Browser();
                 EmbeddedCluster cluster = new EmbeddedCluster(directory, 3, new SettingSources())) {
             cluster.run(0, "bucket", "cache", "--n", "1").assertSuccess();
+            cluster.run(0, "bucket", "fast", "--w", "1").assertSuccess();
             browser.open(cluster.url(0));
             browser.press("Change");
             cluster.kill(2);
@@ -90,6 +91,7 @@ class ConsoleChangeTest {
                             + " (--allow-fewer-replicas)");
             browser.press("Show the plan");
             browser.awaitText("Buckets that will lose keys with N up to 1: cache");
+            browser.awaitText("Buckets that may lose acknowledged writes.*: fast\\.");
 
             cluster.start(2);
             await(
