@@ -42,17 +42,20 @@ class DeviceServiceTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String FAILED = "failed";
 
-    // Each driver runs lines such as "send ID BODY", and prints the result as JSON.
+    // Each driver runs lines such as "send ID BODY USER", and prints the result as JSON.
+    // The result of an invalid request is null.
     private static final String PYTHON_DRIVER =
             """
             import asyncio, json, sys, coterie, devices
             async def main():
-                for verb, id, text in map(str.split, sys.stdin):
+                for verb, id, text, user in map(str.split, sys.stdin):
                     call, argument = (devices.send, text) if verb == "send" else (devices.report, json.loads(text))
                     try:
-                        print(json.dumps(await call("ann", id, argument)), flush=True)
+                        print(json.dumps(await call(user, id, argument)), flush=True)
                     except coterie.CoterieError:
                         print("failed", flush=True)
+                    except ValueError:
+                        print("null", flush=True)
             asyncio.run(main())
             """;
     private static final String TYPESCRIPT_DRIVER =
@@ -60,9 +63,9 @@ class DeviceServiceTest {
             import { createInterface } from "node:readline";
             import { report, send } from "./devices.js";
             for await (const line of createInterface({ input: process.stdin })) {
-              const [verb, id, text] = line.split(" ");
-              const call = verb === "send" ? send("ann", id, text) : report("ann", id, JSON.parse(text));
-              console.log(await call.then(JSON.stringify, (error) => (error.code ? "failed" : error)));
+              const [verb, id, text, user] = line.split(" ");
+              const call = verb === "send" ? send(user, id, text) : report(user, id, JSON.parse(text));
+              console.log(await call.then(JSON.stringify, (error) => (error.code ? "failed" : null)));
             }
             """;
     private static final String JAVA_DRIVER =
@@ -74,10 +77,12 @@ class DeviceServiceTest {
                     String[] words = line.split(" ");
                     try {
                         IO.println(words[0].equals("send")
-                                ? devices.send("ann", words[1], words[2])
-                                : devices.report("ann", words[1], new ObjectMapper().readTree(words[2]).require()));
+                                ? devices.send(words[3], words[1], words[2])
+                                : devices.report(words[3], words[1], new ObjectMapper().readTree(words[2]).require()));
                     } catch (coterie.client.CoterieException e) {
                         IO.println("failed");
+                    } catch (IllegalArgumentException e) {
+                        IO.println("null");
                     }
                 }
             }
@@ -101,6 +106,7 @@ class DeviceServiceTest {
         try (PartitionableCluster cluster = new PartitionableCluster(directory, 3)) {
             String[] urls = {cluster.url(0), cluster.url(1), cluster.url(2)};
             startServices(String.join(",", urls), cluster);
+            assertUsersAreKeptApart();
             roundsDuring(() -> cluster.kill(0));
             cluster.start(0);
             roundsDuring(() -> cluster.isolateFirstNodes(1));
@@ -160,6 +166,15 @@ class DeviceServiceTest {
         assertThat(directory.resolve("manual.txt")).hasContent(blocks.get(2));
     }
 
+    private void assertUsersAreKeptApart() throws IOException {
+        for (int service = 0; service < services.size(); service++) {
+            assertThat(call(service, "send 1 hello cy" + service).asInt()).isOne();
+            assertThat(call(service, "send 2 hello cy" + service).asInt()).isEqualTo(2);
+            assertThat(call(service, "send 2 hello di" + service).asInt()).isOne();
+            assertThat(call(service, "send 3 hello ann/home").isNull()).isTrue();
+        }
+    }
+
     /** The fault strikes while requests are in flight, and lasts for the following round too. */
     private void roundsDuring(Runnable fault) throws Exception {
         List<Future<JsonNode>> calls = beginRound();
@@ -178,8 +193,8 @@ class DeviceServiceTest {
         List<String> requests = new ArrayList<>();
         for (int service = 0; service < services.size(); service++) {
             String id = "r" + rounds + "/" + service;
-            requests.add("send " + id + " message-" + id);
-            requests.add("report " + id + " {\"last\":\"" + id + "\",\"" + id + "\":true}");
+            requests.add("send " + id + " message-" + id + " ann");
+            requests.add("report " + id + " {\"last\":\"" + id + "\",\"" + id + "\":true} ann");
         }
         return requests;
     }
