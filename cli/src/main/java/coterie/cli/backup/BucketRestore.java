@@ -11,6 +11,7 @@ import coterie.cli.backup.store.BackupManifest.StoredFile;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.PropertyRequests;
 import coterie.cli.records.ExportLine;
+import coterie.cli.records.RecordFormat;
 import coterie.cli.transfer.lines.BucketImport;
 import coterie.cli.transfer.lines.ImportedLine;
 import coterie.cluster.bucket.BucketProperties;
@@ -211,7 +212,7 @@ final class BucketRestore implements RestoreTarget {
                                         addsOnlyMissing
                                                 ? ImportedLine.OtherValue.KEEP
                                                 : ImportedLine.OtherValue.KEEP_UNLESS_PARTIAL),
-                        List.of(),
+                        RecordFormat.EXPORT,
                         true,
                         outcomes);
         lines.storeAll(in, file.name());

@@ -37,6 +37,7 @@ final class CsvRecordReader implements RecordReader {
 
     private final LookaheadReader text;
     private final Consumer<String> notes;
+    private final boolean isFromCqlsh;
     private char separator;
     private final List<String> columns;
     private List<Integer> keyColumns = List.of();
@@ -56,10 +57,12 @@ final class CsvRecordReader implements RecordReader {
     /**
      * @throws ProblemException if there is no header row with the key's columns
      */
-    CsvRecordReader(LookaheadReader text, List<String> keyFields, Consumer<String> notes)
+    CsvRecordReader(LookaheadReader text, RecordFormat format, Consumer<String> notes)
             throws IOException {
+        List<String> keyFields = format.keyFields();
         this.text = text;
         this.notes = notes;
+        this.isFromCqlsh = format.isFromCqlsh();
         this.columns = readHeader(keyFields);
         this.isPadded = hasSeenPadding;
         this.keyColumns = keyFields.stream().map(this::fieldName).map(columns::indexOf).toList();
@@ -124,12 +127,12 @@ final class CsvRecordReader implements RecordReader {
     }
 
     @Override
-    public String fieldName(String keyField) {
-        List<String> names = matches(columns, keyField);
+    public String fieldName(String field) {
+        List<String> names = matches(columns, field);
         if (names.size() > 1) {
-            throw badLine("has the columns " + quote(names) + "; give --key-field in exact case");
+            throw badLine("has the columns " + quote(names) + "; give the name in exact case");
         }
-        return names.getFirst();
+        return names.isEmpty() ? field : names.getFirst();
     }
 
     /** In a table of countries without a column 'id', the row 'ID,Indonesia' is no header. */
@@ -288,7 +291,11 @@ final class CsvRecordReader implements RecordReader {
         openQuoteOffset = NONE;
         int next = skipPadding(end + 1);
         if (!isLineEnd(text.peek(next)) && text.peek(next) != separator) {
-            throw badLine("continues after a closing quote (" + text.position(next) + ")");
+            throw badLine(
+                    "continues after a closing quote ("
+                            + text.position(next)
+                            + ")"
+                            + (isFromCqlsh ? "; " + CqlshText.ADVICE : ""));
         }
         return next;
     }
@@ -350,7 +357,18 @@ final class CsvRecordReader implements RecordReader {
             throw badLine("has '" + cell + "' in column " + (index + 1) + ", which has no name");
         }
         if (!column.isEmpty() || !cell.isBlank()) {
-            json.writeStringField(column, cell);
+            json.writeStringField(column, isFromCqlsh ? unescape(cell) : cell);
+        }
+    }
+
+    private String unescape(String cell) {
+        try {
+            return CqlshText.unescape(cell);
+        } catch (IllegalArgumentException e) {
+            throw new ProblemException(
+                    "bad-line: line %s has the unknown escape '%s'; %s"
+                            .formatted(line, e.getMessage(), CqlshText.ADVICE),
+                    e);
         }
     }
 

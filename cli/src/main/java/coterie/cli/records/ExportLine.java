@@ -272,33 +272,46 @@ public final class ExportLine {
      * @param path the field's name, or a dot-separated path to a nested field
      */
     public static @Nullable String field(byte[] object, String path) throws IOException {
+        Field field = findField(object, path);
+        return field != null
+                        && field.token().isScalarValue()
+                        && field.token() != JsonToken.VALUE_NULL
+                ? field.text()
+                : null;
+    }
+
+    /** The first token of a field's value, and that token's text. */
+    public record Field(JsonToken token, String text) {}
+
+    /** Like {@link #field}, but returns null only if there is no such field. */
+    public static @Nullable Field findField(byte[] object, String path) throws IOException {
         try (JsonParser parser = FACTORY.createParser(object)) {
             parser.nextToken();
-            return field(parser, path);
+            return findField(parser, path);
         }
     }
 
-    private static @Nullable String field(JsonParser parser, String path) throws IOException {
-        String directMatch = null;
-        String nestedMatch = null;
+    private static @Nullable Field findField(JsonParser parser, String path) throws IOException {
+        Field directMatch = null;
+        Field nestedMatch = null;
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             String name = parser.currentName();
             JsonToken value = parser.nextToken();
             if (name.equals(path)) {
-                directMatch =
-                        value.isScalarValue() && value != JsonToken.VALUE_NULL
-                                ? parser.getText()
-                                : null;
+                directMatch = new Field(value, parser.getText());
             } else if (value == JsonToken.START_OBJECT && path.startsWith(name + ".")) {
                 if (depth(parser) > MAX_PATH_DEPTH) {
                     throw new ProblemException(
-                            "bad-line: --key-field has more than " + MAX_PATH_DEPTH + " levels");
+                            "bad-line: a field's path has more than " + MAX_PATH_DEPTH + " levels");
                 }
-                nestedMatch = field(parser, path.substring(name.length() + 1));
+                nestedMatch = findField(parser, path.substring(name.length() + 1));
             }
             parser.skipChildren();
         }
-        return directMatch == null ? nestedMatch : directMatch;
+        return directMatch == null
+                        || (directMatch.token() == JsonToken.VALUE_NULL && nestedMatch != null)
+                ? nestedMatch
+                : directMatch;
     }
 
     /**

@@ -1,7 +1,6 @@
 package coterie.cli.records;
 
 import java.io.IOException;
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,23 +30,23 @@ public interface RecordReader {
      */
     long skipInvalidRecord() throws IOException;
 
-    /** Returns the name that a key field has in the records. */
-    default String fieldName(String keyField) {
-        return keyField;
+    /** Returns the name that a field of an option has in the records. */
+    default String fieldName(String field) {
+        return field;
     }
 
     /**
      * Chooses the CSV reader if there is a key field and the text does not look like JSON, and
      * otherwise the JSON reader.
      *
-     * @param keyFields the fields that form the key, or none for the output of {@code export}
      * @param notes gets the messages for the user
      */
-    static RecordReader of(LookaheadReader text, List<String> keyFields, Consumer<String> notes)
+    static RecordReader of(LookaheadReader text, RecordFormat format, Consumer<String> notes)
             throws IOException {
-        return keyFields.isEmpty() || JsonRecordReader.looksLikeJson(text)
+        return format.keyFields().isEmpty()
+                        || (!format.isFromCqlsh() && JsonRecordReader.looksLikeJson(text))
                 ? new JsonRecordReader(text)
-                : new CsvRecordReader(text, keyFields, notes);
+                : new CsvRecordReader(text, format, notes);
     }
 
     /** Reads JSON objects, such as the output of {@code export}. */

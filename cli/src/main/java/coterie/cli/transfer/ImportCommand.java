@@ -9,6 +9,7 @@ import coterie.cli.command.UsageException;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.RemovedOption;
 import coterie.cli.options.StrongOptions;
+import coterie.cli.records.RecordFormat;
 import coterie.cli.transfer.lines.BucketImport;
 import coterie.cli.transfer.lines.ImportedLine;
 import coterie.cli.transfer.lines.RepeatedKeys;
@@ -48,6 +49,8 @@ public final class ImportCommand implements Subcommand {
     private static final List<String> BUCKET_OPTIONS =
             List.of(
                     "--key-field",
+                    "--expires-field",
+                    "--cqlsh",
                     "--last-wins",
                     "--work",
                     "--only-missing",
@@ -81,6 +84,21 @@ public final class ImportCommand implements Subcommand {
                             + " the value. Repeat it to join several fields with /. Without this"
                             + " option, FILE must be the output of 'export'")
     private List<String> keyFields = new ArrayList<>();
+
+    @Option(
+            names = "--expires-field",
+            paramLabel = "F",
+            description =
+                    "with --key-field: the field that contains the time at which a record expires,"
+                            + " in RFC 3339 or as a Unix time")
+    private @Nullable String expiryField;
+
+    @Option(
+            names = "--cqlsh",
+            description =
+                    "with --key-field: FILE is from cqlsh's COPY TO with ESCAPE = '\"'; restore its"
+                            + " backslashes and line breaks")
+    private boolean isFromCqlsh;
 
     @Option(
             names = "--last-wins",
@@ -181,6 +199,10 @@ public final class ImportCommand implements Subcommand {
         if (files.size() > 1) {
             throw new UsageException("only --table takes more than one FILE");
         }
+        if (keyFields.isEmpty()) {
+            StrongOptions.rejectOptions(
+                    command, List.of("--expires-field", "--cqlsh"), "requires --key-field");
+        }
         file = files.getFirst();
         ImportedLine.Target target =
                 new ImportedLine.Target(
@@ -247,7 +269,11 @@ public final class ImportCommand implements Subcommand {
     }
 
     private BucketImport newImport(ImportedLine.Target target) {
-        return new BucketImport(target, keyFields, skipsRejectedLines, new OutcomeCounter());
+        return new BucketImport(
+                target,
+                new RecordFormat(keyFields, expiryField, isFromCqlsh),
+                skipsRejectedLines,
+                new OutcomeCounter());
     }
 
     private int store(BucketImport lines, InputStream in) throws IOException {

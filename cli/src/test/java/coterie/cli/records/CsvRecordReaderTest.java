@@ -25,7 +25,10 @@ class CsvRecordReaderTest {
 
     private static List<String> rows(String text) throws IOException {
         RecordReader records =
-                RecordReader.of(new LookaheadReader(file(text)), List.of("id"), _ -> {});
+                RecordReader.of(
+                        new LookaheadReader(file(text)),
+                        RecordFormat.keyedBy(List.of("id")),
+                        _ -> {});
         List<String> rows = new ArrayList<>();
         for (RecordReader.InputRecord record = records.next();
                 record != null;
@@ -95,7 +98,10 @@ class CsvRecordReaderTest {
                 .hasMessage("bad-line: line 2 continues after a closing quote (line 2, column 6)");
 
         RecordReader records =
-                RecordReader.of(new LookaheadReader(file(text)), List.of("id"), _ -> {});
+                RecordReader.of(
+                        new LookaheadReader(file(text)),
+                        RecordFormat.keyedBy(List.of("id")),
+                        _ -> {});
         assertThatThrownBy(records::next).isInstanceOf(ProblemException.class);
         assertThat(records.skipInvalidRecord()).isEqualTo(3);
         RecordReader.InputRecord record = records.next();
@@ -137,7 +143,10 @@ class CsvRecordReaderTest {
     @Test
     void aColumnInExactCaseIsPreferredAndOthersMustBeUnambiguous() throws IOException {
         RecordReader records =
-                RecordReader.of(new LookaheadReader(file("ID,id\n")), List.of("id"), _ -> {});
+                RecordReader.of(
+                        new LookaheadReader(file("ID,id\n")),
+                        RecordFormat.keyedBy(List.of("id")),
+                        _ -> {});
 
         assertThat(records.fieldName("id")).isEqualTo("id");
         assertThatThrownBy(() -> rows("ID,Id\n")).hasMessageContaining("'ID' and 'Id'");

@@ -131,7 +131,7 @@ class RecordReaderTest {
         RecordReader records =
                 RecordReader.of(
                         new LookaheadReader(file),
-                        keyField == null ? List.of() : List.of(keyField),
+                        RecordFormat.keyedBy(keyField == null ? List.of() : List.of(keyField)),
                         _ -> {});
         List<RecordReader.InputRecord> result = new ArrayList<>();
         for (RecordReader.InputRecord record = records.next();
@@ -301,7 +301,9 @@ class RecordReaderTest {
         for (String text : List.of(objects, rows)) {
             RecordReader records =
                     RecordReader.of(
-                            new LookaheadReader(file(text), maxBytes), List.of("a"), _ -> {});
+                            new LookaheadReader(file(text), maxBytes),
+                            RecordFormat.keyedBy(List.of("a")),
+                            _ -> {});
             assertThat(records.next()).isNotNull();
             long line = text.equals(rows) ? 3 : 2;
             assertThatThrownBy(records::next)

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cli.api.ProblemException;
 import coterie.cli.records.ConcatenatedGzipInputStream;
+import coterie.cli.records.RecordFormat;
 import coterie.cli.transfer.lines.ImportedLine;
 import coterie.cli.transfer.lines.LineReader;
 import coterie.config.InvalidSettingException;
@@ -38,7 +39,7 @@ class FileFuzzTest {
                     LineReader lines =
                             new LineReader(
                                     new ByteArrayInputStream(text.getBytes(ISO_8859_1)),
-                                    keyFields,
+                                    RecordFormat.keyedBy(keyFields),
                                     null,
                                     _ -> {});
                     for (ImportedLine line = lines.next(); line != null; line = lines.next()) {

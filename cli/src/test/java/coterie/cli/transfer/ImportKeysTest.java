@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -19,8 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how an import builds keys, and what it does if they repeat. */
+/** Tests how an import reads keys and other fields, and what it does if keys repeat. */
 class ImportKeysTest {
 
     private static final String VISITS =
@@ -72,6 +74,66 @@ class ImportKeysTest {
 
     private static String get(String bucket, String key) {
         return cluster.run(0, "get", bucket, key).assertSuccess();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--strong", "--w=1"})
+    void aRecordExpiresAtTheTimeInItsField(String option) throws IOException {
+        String bucket = "invites" + option.length();
+        String text = "id,Until\nold,2020-01-01T00:00:00Z\nnew,4070908800\nnever,\n";
+        load(Source.FILE, bucket, text, "--key-field=id", option).assertSuccess();
+
+        for (String summary : List.of("1 stored, 1 unchanged", "0 stored, 2 unchanged")) {
+            assertThat(
+                            load(
+                                            Source.FILE,
+                                            bucket,
+                                            text,
+                                            "--key-field=id",
+                                            "--expires-field=until",
+                                            option)
+                                    .err())
+                    .isEqualTo("imported 2: " + summary + ", 1 expired\n");
+        }
+        assertThat(cluster.run(0, "export", bucket).assertSuccess())
+                .doesNotContain("\"old\"")
+                .containsOnlyOnce("expiresAt")
+                .contains("\"expiresAt\":\"2099-01-01T00:00:00.000Z\"");
+    }
+
+    @Test
+    void aMisspelledExpiryFieldFailsBeforeAnythingIsWritten() throws IOException {
+        CliResult result =
+                load(
+                        Source.STDIN,
+                        "misspelled",
+                        "{\"id\":1,\"until\":null}",
+                        "--key-field=id",
+                        "--expires-field=untill");
+
+        assertThat(result.status()).isOne();
+        assertThat(result.err()).contains("no record has the field 'untill'");
+        assertThat(keys("misspelled")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--cqlsh", "--expires-field=until"})
+    void anOptionForRecordsIsRejectedForAnExport(String option) throws IOException {
+        assertThat(load(Source.FILE, "export", "", option).err()).contains("requires --key-field");
+    }
+
+    @Test
+    void keysAndValuesFromCqlshAreUnescaped() throws IOException {
+        load(
+                        Source.FILE,
+                        "notes",
+                        "id,note\r\nC:\\\\new,two\\nlines\r\n",
+                        "--key-field=id",
+                        "--cqlsh")
+                .assertSuccess();
+
+        assertThat(get("notes", "C:\\new"))
+                .isEqualTo("{\"id\":\"C:\\\\new\",\"note\":\"two\\nlines\"}");
     }
 
     @ParameterizedTest

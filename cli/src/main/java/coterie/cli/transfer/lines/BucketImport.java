@@ -2,6 +2,7 @@ package coterie.cli.transfer.lines;
 
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.UnreachableException;
+import coterie.cli.records.RecordFormat;
 import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -37,7 +38,7 @@ public final class BucketImport {
     }
 
     private final ImportedLine.Target target;
-    private final List<String> keyFields;
+    private final RecordFormat format;
     private final boolean skipsRejectedLines;
     private final Listener listener;
     private final Outcomes outcomes = new Outcomes();
@@ -64,17 +65,16 @@ public final class BucketImport {
     }
 
     /**
-     * @param keyFields the fields that form the key, or none for the output of {@code export}
      * @param skipsRejectedLines whether a rejected line goes to the listener instead of being a
      *     failure
      */
     public BucketImport(
             ImportedLine.Target target,
-            List<String> keyFields,
+            RecordFormat format,
             boolean skipsRejectedLines,
             Listener listener) {
         this.target = target;
-        this.keyFields = keyFields;
+        this.format = format;
         this.skipsRejectedLines = skipsRejectedLines;
         this.listener = listener;
     }
@@ -84,13 +84,11 @@ public final class BucketImport {
      * a key.
      */
     public RepeatedKeys.Conflicts check(InputStream in, RepeatedKeys keys) throws IOException {
+        LineReader complete = null;
         try {
             LineReader lines =
                     new LineReader(
-                            in,
-                            keyFields,
-                            skipsRejectedLines ? _ -> {} : null,
-                            System.err::println);
+                            in, format, skipsRejectedLines ? _ -> {} : null, System.err::println);
             long count = 0;
             for (ImportedLine line = lines.next(); line != null; line = lines.next()) {
                 keys.add(line);
@@ -98,8 +96,12 @@ public final class BucketImport {
                     System.err.println("checked " + count + " so far");
                 }
             }
+            complete = lines;
         } catch (ProblemException | CharConversionException _) {
             // The second pass stops at the same record, and reports it.
+        }
+        if (complete != null) {
+            complete.requireExpiryField();
         }
         repeatedKeys = keys;
         return keys.finish();
@@ -137,13 +139,14 @@ public final class BucketImport {
             LineReader lines =
                     new LineReader(
                             in,
-                            keyFields,
+                            format,
                             skipsRejectedLines ? reason -> listener.onRejected(null, reason) : null,
                             repeatedKeys == null ? System.err::println : _ -> {});
             while (failure.get() == null) {
                 recordIndex++;
                 ImportedLine line = lines.next();
                 if (line == null) {
+                    lines.requireExpiryField();
                     return;
                 }
                 submit(line, recordIndex, writers);

@@ -26,10 +26,15 @@ import org.jspecify.annotations.Nullable;
  * @param lineNumber its line number, from 1, for messages
  * @param siblings the values that the key should have
  * @param isStrong whether it was exported from a strong key, and therefore becomes one again
+ * @param isExported whether a cluster has stored it before
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record ImportedLine(
-        long lineNumber, byte[] key, List<ExportLine.ImportValue> siblings, boolean isStrong) {
+        long lineNumber,
+        byte[] key,
+        List<ExportLine.ImportValue> siblings,
+        boolean isStrong,
+        boolean isExported) {
 
     private static final String DATA_LOST = "data-lost";
     private static final int MAX_MERGE_ATTEMPTS = 12;
@@ -262,7 +267,8 @@ public record ImportedLine(
                                 lineNumber,
                                 key,
                                 siblings.stream().map(OlderValues::normalise).toList(),
-                                false)
+                                false,
+                                isExported)
                         : this;
         try {
             return line.storeOrdinary(target, path, writeContexts, null);
@@ -274,16 +280,10 @@ public record ImportedLine(
         }
     }
 
-    /**
-     * The limits do apply to new data, whose lines name no expiry because they are not exported.
-     */
+    /** The limits do apply to new data. */
     boolean exceedsLimit(ProblemException problem) {
         return isExported()
                 && (problem.hasCode("too-many-siblings") || problem.hasCode("value-too-large"));
-    }
-
-    boolean isExported() {
-        return !siblings.getFirst().expiry().isEmpty();
     }
 
     /**

@@ -20,9 +20,11 @@ record LineParser(byte[] bytes, long lineNumber) {
      * Joins the fields with the separator of collections. All but the last are escaped, so that
      * different fields never form the same key, and the first names exactly one collection.
      *
+     * @param expiry a time, or empty for the bucket's default
      * @param onEscaped gets the key if escaping has changed it
      */
-    ImportedLine parsePlainObject(List<String> keyFields, Consumer<String> onEscaped) {
+    ImportedLine parsePlainObject(
+            List<String> keyFields, String expiry, Consumer<String> onEscaped) {
         List<String> parts = new ArrayList<>();
         boolean isEscaped = false;
         for (String field : keyFields) {
@@ -48,7 +50,8 @@ record LineParser(byte[] bytes, long lineNumber) {
                 bytesOf(key),
                 List.of(
                         new ExportLine.ImportValue(
-                                "application/json", ExportLine.minify(bytes), "", "")),
+                                "application/json", ExportLine.minify(bytes), "", expiry)),
+                false,
                 false);
     }
 
@@ -83,7 +86,8 @@ record LineParser(byte[] bytes, long lineNumber) {
                     lineNumber,
                     PercentEncoding.decode(key),
                     document.siblings(),
-                    document.isStrong());
+                    document.isStrong(),
+                    true);
         } catch (IllegalArgumentException e) {
             throw badLine(String.valueOf(e.getMessage()), e);
         }

@@ -1,7 +1,9 @@
 package coterie.cli.transfer.lines;
 
 import coterie.cli.api.ProblemException;
+import coterie.cli.records.ExportLine;
 import coterie.cli.records.LookaheadReader;
+import coterie.cli.records.RecordFormat;
 import coterie.cli.records.RecordReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,23 +16,26 @@ public final class LineReader {
 
     private final RecordReader records;
     private final List<String> keyFields;
+    private final @Nullable ExpiryField expiry;
     private final @Nullable Consumer<String> onInvalid;
     private final Consumer<String> notes;
     private boolean hasWarnedOfEscape;
+    private boolean hasReadRecord;
 
     /**
-     * @param keyFields the fields that form the key, or none for the output of {@code export}
      * @param onInvalid gets the reason for each invalid record; if null, they are thrown
      * @param notes gets the messages for the user
      */
     public LineReader(
             InputStream in,
-            List<String> keyFields,
+            RecordFormat format,
             @Nullable Consumer<String> onInvalid,
             Consumer<String> notes)
             throws IOException {
-        this.records = RecordReader.of(new LookaheadReader(in), keyFields, notes);
-        this.keyFields = keyFields.stream().map(records::fieldName).toList();
+        this.records = RecordReader.of(new LookaheadReader(in), format, notes);
+        this.keyFields = format.keyFields().stream().map(records::fieldName).toList();
+        String expiryName = format.expiryField();
+        this.expiry = expiryName == null ? null : new ExpiryField(records.fieldName(expiryName));
         this.onInvalid = onInvalid;
         this.notes = notes;
     }
@@ -55,11 +60,32 @@ public final class LineReader {
         }
     }
 
-    private ImportedLine parse(RecordReader.InputRecord record) {
+    /** Fails if the records so far have lacked the field that was named for their expiry. */
+    void requireExpiryField() {
+        if (expiry != null) {
+            expiry.requireFound();
+        }
+    }
+
+    private ImportedLine parse(RecordReader.InputRecord record) throws IOException {
         LineParser parser = new LineParser(record.json(), record.line());
-        return keyFields.isEmpty()
-                ? parser.parseDocument()
-                : parser.parsePlainObject(keyFields, key -> warnOfEscape(record.line(), key));
+        if (keyFields.isEmpty()) {
+            return parser.parseDocument();
+        }
+        ImportedLine line =
+                parser.parsePlainObject(
+                        keyFields,
+                        expiry == null ? "" : expiry.read(record),
+                        key -> warnOfEscape(record.line(), key));
+        // Such a field may as well be the end of a subscription, so it deletes nothing unasked.
+        if (!hasReadRecord
+                && expiry == null
+                && ExportLine.field(record.json(), "expiresAt") != null) {
+            notes.accept(
+                    "coterie: warning: the field 'expiresAt' sets no expiry without --expires-field");
+        }
+        hasReadRecord = true;
+        return line;
     }
 
     private void warnOfEscape(long line, String key) {

@@ -18,7 +18,7 @@ class LineWritersTest {
 
     private static PendingLine line(String key, int index) {
         return new PendingLine(
-                new ImportedLine(index, key.getBytes(UTF_8), List.of(), false), index);
+                new ImportedLine(index, key.getBytes(UTF_8), List.of(), false, false), index);
     }
 
     private static String keyOf(PendingLine pending) {
