@@ -34,6 +34,14 @@ notes=$(git show "$commit:CHANGELOG.md" | awk -v version="$final" '/^## / { insi
 [[ $version != "$final" || ${notes%%$'\n'*} == "## $final ("????-??-??")" ]] ||
     reject "CHANGELOG.md needs the heading '## $final (YYYY-MM-DD)'; without it, build a candidate such as $final-rc.1"
 
+source .ci/long.sh
+unfit=$(unfit_parts "$commit")
+if [[ -n $unfit ]]; then
+    echo "$unfit" >&2
+    [[ ${ALLOW_UNTESTED:-} == yes ]] ||
+        reject "run these long tests and commit $results, or set ALLOW_UNTESTED=yes to release without them"
+fi
+
 # bundle-runtime.sh would reject the JDK only after the build.
 ./coterie --check-java || [[ ${ALLOW_UNPATCHED_JAVA:-} == yes ]] ||
     reject 'to bundle this runtime anyway, set ALLOW_UNPATCHED_JAVA=yes'

@@ -66,6 +66,8 @@ jobs:
         run: |
           echo "::error title=To repeat this run::git fetch origin $GITHUB_SHA &&" \
             "git checkout $GITHUB_SHA && .ci/run $ARGUMENTS"
+          # What a long part has recorded, to be committed.
+          git --no-pager diff .ci/long-results.txt
       - uses: actions/upload-artifact@v6
         if: failure()
         with:

@@ -20,6 +20,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The script compares the sources with those that the long tests have passed.
+          fetch-depth: 0
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -32,6 +34,8 @@ jobs:
           node-version: 26
       - run: sudo apt-get -q update && sudo apt-get -q -y install python3-build python3-setuptools python3-wheel
       - run: packaging/release.sh "${GITHUB_REF_NAME#v}"
+        env:
+          ALLOW_UNTESTED: ${{ vars.ALLOW_UNTESTED }}
       - uses: actions/upload-artifact@v6
         with:
           name: coterie-${{ github.ref_name }}

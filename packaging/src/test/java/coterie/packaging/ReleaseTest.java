@@ -23,7 +23,8 @@ class ReleaseTest {
         shell.assumeInstalled("git");
         shell.run(
                 """
-                mkdir -p packaging clients/python clients/typescript
+                mkdir -p .ci packaging clients/python clients/typescript
+                cp "$SOURCES/../.ci/long.sh" .ci
                 cp "$SOURCES/release.sh" packaging
                 echo '<version>1.2.0-SNAPSHOT</version>' >pom.xml
                 echo 'python 1.2.0.dev0' >clients/python/pyproject.toml
@@ -37,6 +38,9 @@ class ReleaseTest {
                 git config user.email test@localhost
                 git add .
                 git commit -qm first
+                echo "soak passed $(git rev-parse HEAD) 2040-01-01T00:00:00Z" >.ci/long-results.txt
+                git add .
+                git commit -qm results
                 """);
     }
 
@@ -64,6 +68,31 @@ class ReleaseTest {
         assertThat(shell.run("packaging/release.sh " + arguments + " || echo status $?"))
                 .contains(message)
                 .endsWith("status 2\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    touch New.java | soak last passed at \\w+, which has other sources: .ci/run long soak
+                    echo load passed 0123abc 2040 >>$R | load last passed at 0123abc, .*: .ci/run long load
+                    echo load unknown >>$R | load has no result: .ci/run long load
+                    echo load failed abc 2040 >>$R | load failed at abc: .ci/run long load
+                    echo soak replay abc 2040 -Dseeds=7 >>$R | soak failed at abc: .ci/run long soak -Dseeds=7
+                    rm $R | \\w+ has no .ci/long-results.txt
+                    """)
+    void aLongPartThatHasNotPassedIsRejectedUnlessOverruled(String setup, String problem)
+            throws Exception {
+        shell.with("R", ".ci/long-results.txt").run(setup + "; git add .; git commit -qm next");
+        // The check of the JDK follows, and ends the run.
+        shell.run("echo false >coterie");
+        String release = "packaging/release.sh 1.2.0-rc.1 HEAD || echo status $?";
+
+        assertThat(shell.run(release))
+                .matches(problem + "\n.*set ALLOW_UNTESTED=yes.*\nstatus 2\n");
+        assertThat(shell.with("ALLOW_UNTESTED", "yes").run(release))
+                .matches(problem + "\n.*set ALLOW_UNPATCHED_JAVA=yes\nstatus 2\n");
     }
 
     @Test

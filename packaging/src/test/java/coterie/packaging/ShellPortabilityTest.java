@@ -25,7 +25,7 @@ class ShellPortabilityTest {
     private static final Pattern SHELL_BLOCK = Pattern.compile("(?s)```(?:sh|bash)\n.*?```");
 
     private static List<Path> scriptsAndPages() throws IOException {
-        List<Path> files = new ArrayList<>();
+        List<Path> files = new ArrayList<>(List.of(Shell.ROOT.resolve(".ci/long.sh")));
         for (String directory :
                 ". clients docs docs/internals packaging packaging/kubernetes packaging/launcher samples"
                         .split(" ", -1)) {

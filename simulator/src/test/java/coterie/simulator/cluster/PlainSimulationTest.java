@@ -36,7 +36,7 @@ class PlainSimulationTest {
     }
 
     private static void run(Seeds seeds) {
-        List<Long> failed = new ArrayList<>();
+        List<String> failed = new ArrayList<>();
         Map<Check, Integer> counts = new EnumMap<>(Check.class);
         Map<Excuse, IntSummaryStatistics> excuses = new EnumMap<>(Excuse.class);
         for (long seed : seeds) {
@@ -50,7 +50,7 @@ class PlainSimulationTest {
             }
             if (problem.isPresent()) {
                 System.out.println("seed " + seed + ": " + problem.get());
-                failed.add(seed);
+                failed.add("seed " + seed);
             }
             workload.checkCounts()
                     .forEach((check, count) -> counts.merge(check, count, Integer::sum));
@@ -68,9 +68,7 @@ class PlainSimulationTest {
                             "%s excused %s keys or ranges in %s seeds%n",
                             excuse, uses.getSum(), uses.getCount()));
         }
-        assertThat(failed)
-                .as(() -> "failed seeds; replay with " + REPLAY + failed.getFirst())
-                .isEmpty();
+        assertThat(failed).as("replay with %sSEED", REPLAY).isEmpty();
         if (seeds.isStandard()) {
             excuses.forEach((excuse, uses) ->
                     assertThat(uses.getCount())
