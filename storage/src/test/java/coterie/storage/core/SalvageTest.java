@@ -10,36 +10,25 @@ import static coterie.storage.scan.ShardTable.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.Key;
-import coterie.ring.NodeId;
-import coterie.ring.PartitionId;
 import coterie.storage.ChangeIndexStep;
-import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
-import coterie.storage.PendingRepairChange;
-import coterie.storage.RegisterRowProbe;
 import coterie.storage.RegisterUpdateListener;
-import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.core.runtime.StorageSettings;
 import coterie.storage.core.tables.ChecksumBlock;
 import coterie.storage.core.tables.ShardState;
 import coterie.storage.core.tables.Tables;
 import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
 import coterie.storage.row.LossMarker;
-import coterie.storage.row.PendingRepair;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.row.Stamp;
 import coterie.storage.row.StoredRecord;
-import coterie.storage.scan.Scan;
 import coterie.storage.scan.ShardTable;
 import coterie.storage.table.RowKeys;
 import coterie.storage.table.SideTableTransaction;
 import coterie.storage.testkit.SimulatedDisk;
 import coterie.storage.update.CoordinatedWrite;
 import coterie.storage.update.Merge;
-import coterie.storage.update.Slot;
-import coterie.storage.update.StoreHint;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -47,21 +36,10 @@ import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
-import coterie.storage.version.Value;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.SplittableRandom;
-import java.util.function.BiConsumer;
-import java.util.function.Function;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -70,242 +48,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what a salvage keeps, marks as corrupt and reports as lost, for each table. */
-class SalvageTest {
-
-    static final List<ShardTable> INDEXED = List.of(RECORDS, REGISTERS, HINTS);
-    private static final List<PartitionId> ALL = PARTITIONER.all();
-    private static final PartitionId FIRST = ALL.getFirst();
-    private static final NodeId TARGET = new NodeId("n2");
-    private static final long EXPIRY_MILLIS = 99_000;
-    private static final long SALVAGE_MILLIS = 5_000;
-
-    /** It lies between other keys of its partition, so its gap affects no other partition. */
-    private static final Key KEY = keysOf(FIRST).get(1);
-
-    private final SimulatedHarness harness = new SimulatedHarness(EngineHarness.Bounds.GENEROUS);
-    private final EngineProbe probe = new EngineProbe(harness);
-    private final Set<ShardTable> brokenTrees = EnumSet.noneOf(ShardTable.class);
-    private final List<Map.Entry<byte[], byte[]>> strayRows = new ArrayList<>();
-    private boolean mayLackLastTransaction;
-    private boolean hasChecksums = true;
-    private boolean keepsOutdatedRows;
-    private SimulatedDisk older;
-    private SimulatedDisk intact;
-    private SimulatedDisk damaged;
-    private SimulatedDisk salvaged;
-    private Salvage.Result result;
-
-    private static List<Key> keysOf(PartitionId partition) {
-        return IntStream.range(0, 100)
-                .mapToObj(number -> EngineProbe.key("k" + number))
-                .filter(key -> PARTITIONER.of(key).equals(partition))
-                .limit(3)
-                .sorted(Scan.ORDER)
-                .toList();
-    }
-
-    private static PendingRepair missedHint(PartitionId partition, int peer) {
-        return new PendingRepair(
-                partition, new NodeId("n" + peer), PendingRepair.Reason.MISSED_HINT);
-    }
-
-    @BeforeEach
-    void fillEachTableAndOverwriteOneKey() {
-        List<PendingRepair> repairs =
-                ALL.stream()
-                        .flatMap(partition ->
-                                Stream.of(1, 2, 3).map(peer -> missedHint(partition, peer)))
-                        .toList();
-        harness.engine()
-                .updatePendingRepairs(
-                        new PendingRepairChange.AcknowledgeLostWrites(repairs), () -> {});
-        ALL.forEach(partition -> keysOf(partition).forEach(key -> write(key, "old")));
-        harness.runUntil(harness.engine()::hasAllChecksums);
-        shutDown();
-        older = intact;
-        harness.start();
-        write(KEY, "new");
-        shutDown();
-    }
-
-    /** Writes a record, a hint and a register. */
-    private void write(Key key, String text) {
-        byte[] bytes = RegisterRowProbe.bytes(text);
-        StoredRecord record =
-                probe.store(
-                        key,
-                        new CoordinatedWrite(
-                                null,
-                                new Content("a/b", bytes, EXPIRY_MILLIS),
-                                1,
-                                3,
-                                EngineProbe.LIMITS));
-        harness.engine()
-                .update(
-                        new Slot.Hint(TARGET, key),
-                        new StoreHint(record.toReplicated(), true),
-                        _ -> {});
-        new RegisterRowProbe(harness)
-                .update(
-                        PARTITIONER.of(key),
-                        rows -> {
-                            rows.putPartitionRow(bytes);
-                            rows.put(key, bytes, true);
-                            rows.moveExpiry(key, Value.NEVER, EXPIRY_MILLIS);
-                            return text;
-                        });
-    }
-
-    private void shutDown() {
-        harness.shutDown();
-        intact = harness.disk().copy();
-        damaged = intact.copy();
-    }
-
-    /** Leaves the latest writes only in the damaged disk's log, but in the intact disk's tables. */
-    private void crash() {
-        damaged = harness.disk().copy();
-        harness.crash();
-        intact = harness.disk().copy();
-    }
-
-    private void salvage() throws IOException {
-        DamagedTables tables =
-                new DamagedTables() {
-                    @Override
-                    public boolean forEachRow(
-                            ShardTable table, BiConsumer<byte[], byte[]> visitor) {
-                        damaged.table(table)
-                                .forEach(
-                                        (key, value) -> visitor.accept(key.clone(), value.clone()));
-                        return !brokenTrees.contains(table);
-                    }
-
-                    @Override
-                    public boolean mayLackLastTransaction() {
-                        return mayLackLastTransaction;
-                    }
-
-                    @Override
-                    public void forEachStrayRow(BiConsumer<byte[], byte[]> visitor) {
-                        strayRows.forEach(row -> visitor.accept(row.getKey(), row.getValue()));
-                    }
-                };
-        salvaged = new SimulatedDisk();
-        salvaged.revertLog(damaged);
-        salvaged.revertLogMark(damaged);
-        StorageSettings settings = StorageSettings.defaults(1);
-        var shard =
-                new Salvage.Shard(
-                        PARTITIONER,
-                        ALL,
-                        settings,
-                        hasChecksums,
-                        _ -> EXPIRY_MILLIS,
-                        SALVAGE_MILLIS,
-                        new SplittableRandom(1),
-                        keepsOutdatedRows);
-        result =
-                Salvage.run(
-                        shard,
-                        tables,
-                        salvaged.open(settings),
-                        new SimulatedDisk().open(settings).tables());
-    }
-
-    private static byte[] rowKey(ShardTable table) {
-        return table == HINTS
-                ? RowKeys.hint(new Slot.Hint(TARGET, KEY))
-                : KeyCodec.recordKey(FIRST, KEY);
-    }
-
-    private static ShardTable indexOf(ShardTable table) {
-        return switch (table) {
-            case RECORDS -> ShardTable.LISTING;
-            case REGISTERS -> ShardTable.REGISTER_LISTING;
-            default -> ShardTable.HINT_ORDER;
-        };
-    }
-
-    private void loseRowAndIndex(ShardTable table, byte[] key) {
-        damaged.loseRow(table, key);
-        damaged.table(indexOf(table)).clear();
-    }
-
-    private void loseChecksums(ShardTable table) {
-        damaged.loseRow(CHECKSUMS, ChecksumBlock.rowKey(table, null));
-    }
-
-    private void flipValue(ShardTable table, byte[] key) {
-        byte[] value = damaged.table(table).get(key).clone();
-        value[value.length - 1] ^= 1;
-        damaged.table(table).put(key, value);
-    }
-
-    private void restoreTables(SimulatedDisk from) {
-        Stream.of(ShardTable.values()).forEach(table -> damaged.revertTable(table, from));
-    }
-
-    private static List<String> rows(SimulatedDisk disk, ShardTable table) {
-        HexFormat hex = HexFormat.of();
-        return disk.table(table).entrySet().stream()
-                .map(row -> hex.formatHex(row.getKey()) + "=" + hex.formatHex(row.getValue()))
-                .toList();
-    }
-
-    private static ShardState state(SimulatedDisk disk) throws MalformedException {
-        return ShardState.decode(ByteBuffer.wrap(disk.table(SHARD).firstEntry().getValue()));
-    }
-
-    private List<PartitionId> marked(Function<PartitionId, PendingRepair> marker) {
-        return ALL.stream()
-                .filter(partition ->
-                        salvaged.table(PENDING_REPAIRS)
-                                .containsKey(RowKeys.pendingRepair(marker.apply(partition))))
-                .toList();
-    }
-
-    private void assertLosses(
-            List<PartitionId> records, List<PartitionId> votes, List<PartitionId> toCompare) {
-        assertThat(result.lostRecords()).as("lost records").containsExactlyElementsOf(records);
-        assertThat(marked(LossMarker.LOCAL_COPIES::in)).as("loss markers").isEqualTo(records);
-        assertThat(result.lostVotes()).as("lost votes").containsExactlyElementsOf(votes);
-        assertThat(ALL)
-                .as("void partitions")
-                .filteredOn(partition ->
-                        !salvaged.table(REGISTERS).containsKey(RowKeys.partition(partition)))
-                .isEqualTo(votes);
-        assertThat(marked(PendingRepair::withUnknownPeer)).as("to compare").isEqualTo(toCompare);
-    }
-
-    private void assertGap(ShardTable table, List<PartitionId> partitions) {
-        switch (table) {
-            case RECORDS -> assertLosses(partitions, List.of(), partitions);
-            case REGISTERS -> assertLosses(List.of(), partitions, List.of());
-            default -> assertLosses(List.of(), List.of(), ALL); // hints are ordered by target
-        }
-    }
-
-    private void assertNothingLost() throws MalformedException {
-        assertLosses(List.of(), List.of(), List.of());
-        for (ShardTable table : List.of(RECORDS, REGISTERS, HINTS, PENDING_REPAIRS)) {
-            assertThat(rows(salvaged, table)).as("%s", table).isEqualTo(rows(intact, table));
-        }
-        assertThat(state(salvaged).isCleanShutdown()).isTrue();
-    }
-
-    private void assertEverythingLost() throws MalformedException {
-        assertLosses(ALL, ALL, ALL);
-        assertThat(result.rows()).isZero();
-        assertThat(result.mayBeOutdated()).isTrue();
-        assertThat(state(salvaged).mayHaveLostData()).isTrue();
-    }
-
-    private void assertOnlyCorruptRow(ShardTable table, byte[] key) {
-        assertThat(salvaged.table(table).get(key)).isEmpty();
-        assertThat(result.corruptRows()).isEqualTo(1);
-        assertThat(salvaged.table(indexOf(table))).hasSameSizeAs(intact.table(indexOf(table)));
-    }
+class SalvageTest extends SalvageScenario {
 
     @Test
     void intactTablesAreCopiedUnderANewIncarnation() throws Exception {
@@ -439,6 +182,22 @@ class SalvageTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"nothing", "mark", "tables"})
+    void onlyAMarkAndCurrentTablesRuleOutOnlyCopiesInAGap(String lost) throws Exception {
+        switch (lost) {
+            case "mark" -> damaged.revertLogMark(new SimulatedDisk());
+            case "tables" -> restoreTables(older);
+            default -> {}
+        }
+        loseRowAndIndex(RECORDS, rowKey(RECORDS));
+        salvage();
+
+        assertThat(result.lostRecords()).contains(FIRST);
+        assertThat(marked(LossMarker.UNKNOWN_COPIES::in))
+                .isEqualTo(lost.equals("nothing") ? List.of() : List.copyOf(result.lostRecords()));
+    }
+
+    @ParameterizedTest
     @FieldSource("INDEXED")
     void rowThatTheChecksumsDoNotListIsDropped(ShardTable table) throws Exception {
         harness.start();
@@ -492,8 +251,7 @@ class SalvageTest {
         assertLosses(one == other ? List.of() : ALL, List.of(), ALL);
     }
 
-    @Test
-    void lostChecksumBlockAffectsOnlyItsOwnRange() throws Exception {
+    private void fillSeveralChecksumBlocks() {
         harness.start();
         for (int number = 0; number < 3 * ChecksumBlock.MAX_ENTRIES; number++) {
             harness.engine()
@@ -503,11 +261,33 @@ class SalvageTest {
                             _ -> {});
         }
         shutDown();
-        damaged.table(CHECKSUMS).pollFirstEntry();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void lostChecksumBlockAffectsOnlyItsOwnRange(boolean leavesGarbage) throws Exception {
+        fillSeveralChecksumBlocks();
+        byte[] block = damaged.table(CHECKSUMS).pollFirstEntry().getKey();
+        if (leavesGarbage) {
+            damaged.table(CHECKSUMS).put(block, new byte[] {1, 2, 3});
+        }
         salvage();
 
         assertLosses(List.of(), List.of(), List.of(FIRST));
         assertThat(rows(salvaged, RECORDS)).isEqualTo(rows(intact, RECORDS));
+    }
+
+    @Test
+    void gapAtTheEndOfAChecksumBlockEndsWithThatBlock() throws Exception {
+        fillSeveralChecksumBlocks();
+        Map.Entry<byte[], byte[]> block = damaged.table(CHECKSUMS).firstEntry();
+        loseRowAndIndex(
+                RECORDS,
+                ChecksumBlock.decode(RECORDS, block.getKey(), ByteBuffer.wrap(block.getValue()))
+                        .last());
+        salvage();
+
+        assertGap(RECORDS, List.of(FIRST));
     }
 
     @Test
@@ -573,6 +353,15 @@ class SalvageTest {
         loseChecksums(SHARD);
         salvage();
         assertOnlyCorruptRow(table, rowKey(table));
+    }
+
+    @Test
+    void strayPartitionRowKeepsItsVotes() throws Exception {
+        damaged.loseRow(REGISTERS, RowKeys.partition(ALL.getLast()));
+        strayRows.addAll(intact.table(REGISTERS).entrySet());
+        salvage();
+
+        assertNothingLost();
     }
 
     @Test
