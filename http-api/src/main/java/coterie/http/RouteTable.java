@@ -43,10 +43,10 @@ import coterie.http.admin.TokenRestoreRoute;
 import coterie.http.admin.TokenRoutes;
 import coterie.http.admin.UpgradeRoutes;
 import coterie.http.edge.AdmissionControl;
-import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.ReadinessGate;
+import coterie.http.edge.RequestOption;
 import coterie.http.edge.RouterBuilder;
 import coterie.http.keys.BatchRoute;
 import coterie.http.keys.ChangesRoute;
@@ -55,6 +55,7 @@ import coterie.http.keys.KeyRoutes;
 import coterie.http.keys.ListRoute;
 import coterie.http.keys.LockLoop;
 import coterie.http.keys.LockRoutes;
+import coterie.http.keys.OnceAccess;
 import coterie.http.keys.PrefixDeleteRoute;
 import coterie.http.keys.StrongKeyAdmission;
 import coterie.http.keys.StrongKeyRoutes;
@@ -144,17 +145,18 @@ final class RouteTable {
         routes.at(
                 "/v1/kv/{bucket}/{key}",
                 onGetOrHead(ApiOperation.GET, whenReady(keys::get)),
-                on(PUT, ApiOperation.PUT, whenReadyAllowingExpiry(keys::put)),
-                on(POST, ApiOperation.UPDATE, whenReadyAllowingExpiry(keys::post)),
-                on(PATCH, ApiOperation.PUT, whenReadyAllowingExpiry(keys::touch)),
+                on(PUT, ApiOperation.PUT, whenReady(keys::put)),
+                on(POST, ApiOperation.UPDATE, whenReady(keys::post)),
+                on(PATCH, ApiOperation.PUT, whenReady(keys::touch)),
                 on(DELETE, ApiOperation.DELETE, whenReady(keys::delete)));
         // Generated clients need a separate operation for a JSON body, and so a separate path.
-        routes.at(
-                "/v1/kv-json/{bucket}/{key}",
-                on(PUT, ApiOperation.PUT, whenReadyAllowingExpiry(keys::put)));
+        routes.at("/v1/kv-json/{bucket}/{key}", on(PUT, ApiOperation.PUT, whenReady(keys::put)));
         routes.at(
                 "/v1/kv-restore/{bucket}/{key}",
-                on(PUT, ApiOperation.RESTORE, whenReady(keys::restore)));
+                on(
+                        PUT,
+                        ApiOperation.RESTORE,
+                        withOptionsOf(ApiOperation.DELETE, whenReady(keys::restore))));
         routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whenReady(keys::get)));
         routes.at(
                 "/v1/kv/{bucket}",
@@ -174,6 +176,7 @@ final class RouteTable {
         int maxValueBytes = Math.min(dependencies.maxValueBytes(), StrongRequest.MAX_VALUE_BYTES);
         StrongKeyAdmission strongAdmission =
                 new StrongKeyAdmission(admission, new FencingTokenValidator(dependencies.strong()));
+        OnceAccess once = new OnceAccess(dependencies.strong(), dependencies.cluster());
         Function<ContentReader, StrongKeyRoutes> withReader =
                 reader ->
                         new StrongKeyRoutes(
@@ -182,6 +185,7 @@ final class RouteTable {
                                 listRoute,
                                 meter,
                                 strongAdmission,
+                                once,
                                 watches,
                                 reader);
         StrongKeyRoutes strong = withReader.apply(new ContentReader(maxValueBytes));
@@ -189,15 +193,13 @@ final class RouteTable {
         routes.at(
                 "/v1/strong/{bucket}/{key}",
                 onGetOrHead(STRONG_GET, whenReady(strong::get)),
-                on(PUT, STRONG_PUT, whenReadyAllowingExpiry(strong::put)),
-                on(PATCH, STRONG_PUT, whenReadyAllowingExpiry(strong::touch)),
+                on(PUT, STRONG_PUT, whenReady(strong::put)),
+                on(PATCH, STRONG_PUT, whenReady(strong::touch)),
                 on(DELETE, STRONG_DELETE, whenReady(strong::delete)));
-        routes.at(
-                "/v1/strong-json/{bucket}/{key}",
-                on(PUT, STRONG_PUT, whenReadyAllowingExpiry(strong::put)));
+        routes.at("/v1/strong-json/{bucket}/{key}", on(PUT, STRONG_PUT, whenReady(strong::put)));
         routes.at(
                 "/v1/strong-restore/{bucket}/{key}",
-                on(PUT, ApiOperation.RESTORE, whenReadyAllowingExpiry(restores::put)));
+                on(PUT, ApiOperation.RESTORE, withOptionsOf(STRONG_PUT, whenReady(restores::put))));
         routes.at(
                 "/v1/strong/{bucket}",
                 onGetOrHead(LIST, whenReady(strong::list)),
@@ -205,11 +207,7 @@ final class RouteTable {
 
         TransactionRoutes transactions =
                 new TransactionRoutes(
-                        dependencies.strong(),
-                        dependencies.cluster(),
-                        meter,
-                        strongAdmission,
-                        maxValueBytes);
+                        dependencies.cluster(), meter, strongAdmission, once, maxValueBytes);
         routes.at("/v1/transactions/{id}", on(PUT, TRANSACTION, whenReady(transactions::transact)));
         routes.at("/v1/snapshot", on(POST, SNAPSHOT, whenReady(transactions::snapshot)));
     }
@@ -424,19 +422,20 @@ final class RouteTable {
     }
 
     private RouterBuilder.Endpoint whenReady(RouterBuilder.Endpoint endpoint) {
-        return whenReadyAllowingExpiry((exchange, target) -> {
-            Expiry.rejectHeaders(exchange.headers());
-            endpoint.serve(exchange, target);
-        });
-    }
-
-    /** Like {@link #whenReady}, for an endpoint that accepts the expiry headers. */
-    private RouterBuilder.Endpoint whenReadyAllowingExpiry(RouterBuilder.Endpoint endpoint) {
         ReadinessGate gate = dependencies.gate();
         return routing.inSameCluster((exchange, target) -> {
             gate.requireOpen(exchange);
             endpoint.serve(exchange, target);
         });
+    }
+
+    /** Wraps an endpoint that takes fewer options than the other routes of its operation. */
+    private static RouterBuilder.Endpoint withOptionsOf(
+            ApiOperation operation, RouterBuilder.Endpoint endpoint) {
+        return (exchange, target) -> {
+            RequestOption.rejectUnused(operation, exchange.headers());
+            endpoint.serve(exchange, target);
+        };
     }
 
     /** Wraps an endpoint that accepts no query parameters. */

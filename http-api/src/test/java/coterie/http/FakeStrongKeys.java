@@ -96,12 +96,19 @@ public final class FakeStrongKeys implements StrongKeys {
                 switch (change.condition()) {
                     case Condition.Always _ -> true;
                     case Condition.Absent _ -> version == null;
-                    case Condition.Unchanged unchanged -> unchanged.version().equals(version);
+                    case Condition.Unchanged unchanged ->
+                            unchanged.version().equals(version)
+                                    || (version != null
+                                            && unchanged.equals(Condition.Unchanged.ANY));
                 };
         if (!isConditionMet) {
             return new StrongOutcome.ConditionFailed(version);
         }
-        Content content = change.value() instanceof Content value ? value : null;
+        Content content =
+                change.kept().combine(change.value(), current == null ? null : current.content())
+                                instanceof Content value
+                        ? value
+                        : null;
         if (content == null && current == null) {
             return new StrongOutcome.Changed(null);
         }

@@ -23,6 +23,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Content;
+import coterie.storage.version.EntrySelection;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -138,7 +139,7 @@ class FieldsBetweenNodesTest {
                                                 2,
                                                 false,
                                                 null,
-                                                onlyMarkers),
+                                                onlyMarkers ? EntrySelection.ONLY_MARKERS : null),
                                         PeerReply.ReadReply.class)
                                 .record()
                                 .siblings()

@@ -17,6 +17,11 @@ public final class KeyHash {
 
     private KeyHash() {}
 
+    /** Hashes two numbers, as their 16 little-endian bytes. */
+    public static long ofNumbers(long first, long second) {
+        return XXH64.hashLongLongToLong(first, second);
+    }
+
     /**
      * Hashes a key.
      *

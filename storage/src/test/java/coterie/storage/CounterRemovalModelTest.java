@@ -16,6 +16,7 @@ import coterie.storage.version.Content;
 import coterie.storage.version.MapPatch;
 import coterie.storage.version.PackedEntries;
 import coterie.storage.version.PartialSiblings;
+import coterie.storage.version.Receipt;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
@@ -155,7 +156,13 @@ class CounterRemovalModelTest {
         private Change increment(Replica replica) {
             long bit = 1L << increments;
             String id = random.nextInt(3) == 0 ? "id" + increments : "";
-            Change change = replica.store.update(adding(MapEntry.counter("n", id, bit)));
+            Change change =
+                    replica.store.update(
+                            adding(MapEntry.counter("n", id, bit))
+                                    .withReceipt(
+                                            id.isEmpty() || random.nextBoolean()
+                                                    ? null
+                                                    : new Receipt(increments, 0)));
             if (change instanceof Change.Store) {
                 replica.known |= bit;
                 increments++;
@@ -165,25 +172,22 @@ class CounterRemovalModelTest {
 
         private Change clear(Replica replica, State read) {
             replica.merge(read);
-            Change change = replica.store.update(clearing("n"), read.siblings, null);
+            boolean hasContext = random.nextBoolean();
+            Change change =
+                    hasContext
+                            ? replica.store.updateAfterReading(clearing("n"), read.siblings)
+                            : replica.store.update(clearing("n"), read.siblings, null);
             if (change instanceof Change.Store) {
-                recordRemoval(replica, read);
+                replica.removed |= hasContext ? read.known : replica.known;
             }
             return change;
         }
 
         private void delete(Replica replica, State read) {
-            CausalContext context = read.siblings.context();
-            if (!replica.store.siblings().context().covers(context)) {
-                replica.merge(read);
+            replica.merge(read);
+            if (replica.store.deleteAfterReading(read.siblings) instanceof Change.Store) {
+                replica.removed |= read.known;
             }
-            replica.store.write(Tombstone.TOMBSTONE, context);
-            recordRemoval(replica, read);
-        }
-
-        /** A removal sees what was read, and may see later increments on its own replica. */
-        private static void recordRemoval(Replica replica, State read) {
-            replica.removed |= read.known | (replica.known & ~replica.store.counterValue());
         }
 
         private void restore(Replica replica) {

@@ -8,10 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
+import coterie.storage.map.SeenCounters;
 import coterie.storage.update.Change;
 import coterie.storage.update.ExpireValues;
 import coterie.storage.update.MapWrite;
 import coterie.storage.version.EntryCounts;
+import coterie.storage.version.EntrySelection;
 import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
@@ -160,6 +162,7 @@ class MapExpiryTest {
                         Siblings.NONE,
                         Siblings.NONE,
                         null,
+                        SeenCounters.NONE,
                         LATER,
                         3,
                         NOW_MILLIS,
@@ -172,13 +175,14 @@ class MapExpiryTest {
 
     /** Returns the result of an update at b, which has read only the markers of a. */
     private Change updateAfterReadingMarkers(long expiresAtMillis) {
-        Siblings markers = a.siblings().merge(b.siblings()).onlyExpiryMarkers();
+        Siblings markers = EntrySelection.ONLY_MARKERS.applyTo(a.siblings().merge(b.siblings()));
         return b.apply(
                 new MapWrite(
                         enabling("b").expiringAt(expiresAtMillis),
                         Siblings.NONE,
                         markers,
                         null,
+                        SeenCounters.NONE,
                         b.wallMillis,
                         3,
                         b.clusterMillis,
@@ -224,6 +228,7 @@ class MapExpiryTest {
                         Siblings.NONE,
                         Siblings.NONE,
                         null,
+                        SeenCounters.NONE,
                         LATER,
                         3,
                         NOW_MILLIS,

@@ -4,6 +4,7 @@ import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
+import coterie.storage.map.SeenCounters;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.row.StoredRecord;
@@ -13,15 +14,18 @@ import coterie.storage.update.DotSource;
 import coterie.storage.update.FoldCounters;
 import coterie.storage.update.MapWrite;
 import coterie.storage.update.Merge;
+import coterie.storage.update.Observation;
 import coterie.storage.update.RemovalPolicy;
 import coterie.storage.update.SiblingLimits;
 import coterie.storage.update.Update;
 import coterie.storage.version.Actor;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.EntryLayout;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -88,12 +92,26 @@ public final class MapReplica implements DotSource {
     }
 
     public Change update(MapUpdate update, Siblings readSiblings, @Nullable CausalContext context) {
+        return update(update, readSiblings, context, SeenCounters.NONE);
+    }
+
+    /** Applies an update with the context of a client that has read these siblings. */
+    public Change updateAfterReading(MapUpdate update, Siblings seen) {
+        return update(update, seen, seen.context(), Observation.of(seen).counters());
+    }
+
+    private Change update(
+            MapUpdate update,
+            Siblings readSiblings,
+            @Nullable CausalContext context,
+            SeenCounters seen) {
         return apply(
                 new MapWrite(
                         update,
                         readSiblings,
                         Siblings.NONE,
                         context,
+                        seen,
                         wallMillis,
                         3,
                         clusterMillis,
@@ -112,6 +130,20 @@ public final class MapReplica implements DotSource {
     }
 
     public Change write(Value value, @Nullable CausalContext context) {
+        return write(value, context, Observation.NONE, null, false);
+    }
+
+    /** Deletes with the context of a client that has read these siblings. */
+    public Change deleteAfterReading(Siblings seen) {
+        return write(Tombstone.TOMBSTONE, seen.context(), Observation.of(seen), null, false);
+    }
+
+    public Change write(
+            Value value,
+            @Nullable CausalContext context,
+            Observation observed,
+            @Nullable Attempt attempt,
+            boolean keepsExpiry) {
         return apply(
                 new CoordinatedWrite(
                         context,
@@ -123,8 +155,10 @@ public final class MapReplica implements DotSource {
                         CausalContext.EMPTY,
                         Value.NO_TIME,
                         false,
-                        null,
-                        RemovalPolicy.LOCAL));
+                        attempt,
+                        RemovalPolicy.LOCAL,
+                        observed,
+                        keepsExpiry));
     }
 
     Change restore(List<Value> values) {

@@ -1,6 +1,7 @@
 package coterie.storage;
 
 import coterie.storage.map.MapUpdate;
+import coterie.storage.map.SeenCounters;
 import coterie.storage.update.MapWrite;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
@@ -23,6 +24,7 @@ public final class MapWrites {
                 readSiblings,
                 Siblings.NONE,
                 context,
+                SeenCounters.NONE,
                 writtenAtMillis,
                 replicaCount,
                 clusterMillis,

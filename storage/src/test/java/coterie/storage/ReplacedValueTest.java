@@ -15,6 +15,7 @@ import coterie.storage.row.StoredRecord;
 import coterie.storage.update.CoordinatedWrite;
 import coterie.storage.update.CoordinatedWriteTest;
 import coterie.storage.update.Merge;
+import coterie.storage.update.Observation;
 import coterie.storage.update.RemovalPolicy;
 import coterie.storage.update.SiblingLimits;
 import coterie.storage.update.Update;
@@ -116,7 +117,9 @@ class ReplacedValueTest {
                                 random.nextInt(4),
                                 random.nextInt(5) == 0,
                                 attempt(random),
-                                RemovalPolicy.LOCAL);
+                                RemovalPolicy.LOCAL,
+                                Observation.NONE,
+                                false);
         return new Example(new StoredRecord(siblings(random), 3, null, true), update);
     }
 

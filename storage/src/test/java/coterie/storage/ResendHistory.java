@@ -8,6 +8,7 @@ import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
+import coterie.storage.map.SeenCounters;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.row.StoredRecord;
@@ -16,6 +17,7 @@ import coterie.storage.update.CoordinatedWrite;
 import coterie.storage.update.ExpireValues;
 import coterie.storage.update.MapWrite;
 import coterie.storage.update.Merge;
+import coterie.storage.update.Observation;
 import coterie.storage.update.Purge;
 import coterie.storage.update.RemovalPolicy;
 import coterie.storage.update.SiblingLimits;
@@ -261,6 +263,7 @@ final class ResendHistory {
                     read,
                     Siblings.NONE,
                     request.context,
+                    SeenCounters.NONE,
                     nowMillis,
                     3,
                     nowMillis,
@@ -289,7 +292,9 @@ final class ResendHistory {
                 nowMillis,
                 request.kind == Kind.OVERWRITE,
                 attempt,
-                RemovalPolicy.LOCAL);
+                RemovalPolicy.LOCAL,
+                Observation.NONE,
+                false);
     }
 
     /** The commit log's patch must reproduce the record, and a replica's must act like a merge. */

@@ -8,12 +8,14 @@ import coterie.ring.property.Property;
 import coterie.storage.ResendHistory.Fault;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
+import coterie.storage.map.SeenCounters;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.StoredRecord;
 import coterie.storage.update.Change;
 import coterie.storage.update.CoordinatedWrite;
 import coterie.storage.update.ExpectedVersion;
 import coterie.storage.update.MapWrite;
+import coterie.storage.update.Observation;
 import coterie.storage.update.Purge;
 import coterie.storage.update.RemovalPolicy;
 import coterie.storage.update.SiblingLimits;
@@ -76,7 +78,9 @@ class ResendLawsTest {
                 10,
                 false,
                 attempt,
-                RemovalPolicy.LOCAL);
+                RemovalPolicy.LOCAL,
+                Observation.NONE,
+                false);
     }
 
     @Test
@@ -114,7 +118,9 @@ class ResendLawsTest {
                                             0,
                                             false,
                                             new Attempt(7, number),
-                                            RemovalPolicy.LOCAL)))
+                                            RemovalPolicy.LOCAL,
+                                            Observation.NONE,
+                                            false)))
                     .isInstanceOf(Change.Store.class);
         }
     }
@@ -135,6 +141,7 @@ class ResendLawsTest {
                                             replica.siblings(),
                                             Siblings.NONE,
                                             seen,
+                                            SeenCounters.NONE,
                                             now,
                                             3,
                                             now,

@@ -4,6 +4,7 @@ import coterie.cluster.bucket.Quorum;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.ring.Key;
+import coterie.storage.update.Observation;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
@@ -77,6 +78,10 @@ public record PutRequest(
     /** Returns a copy with another client context and latest write time. */
     public PutRequest withContext(CausalContext newContext, @Nullable Long millis) {
         return new PutRequest(key, action, newContext, millis, options, timeoutNanos, trace);
+    }
+
+    public PutRequest withObserved(Observation observed) {
+        return withOptions(options.withObserved(observed));
     }
 
     public PutRequest withTrace(RequestTrace newTrace) {

@@ -1,6 +1,7 @@
 package coterie.cluster.api;
 
 import coterie.cluster.bucket.BucketProperties;
+import coterie.storage.update.Observation;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +21,25 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
      * @param lacksOnlyMajority whether, despite a shortfall, it has met its own R with primaries
      *     and overlapped the bucket's w. It can then have missed only hinted writes, like any
      *     complete read, so the shortfall matters only to a write that relies on it
+     * @param isObservable whether every member accepts a context with an {@link Observation}
      */
     record Read(
             Siblings siblings,
             QuorumReceipt receipt,
             @Nullable Long latestWriteMillis,
             Failure.@Nullable QuorumNotMet shortfall,
-            boolean lacksOnlyMajority)
+            boolean lacksOnlyMajority,
+            boolean isObservable)
             implements ReadOutcome {
+
+        public Read(
+                Siblings siblings,
+                QuorumReceipt receipt,
+                @Nullable Long latestWriteMillis,
+                Failure.@Nullable QuorumNotMet shortfall,
+                boolean lacksOnlyMajority) {
+            this(siblings, receipt, latestWriteMillis, shortfall, lacksOnlyMajority, false);
+        }
 
         public Read(Siblings siblings, QuorumReceipt receipt, @Nullable Long latestWriteMillis) {
             this(siblings, receipt, latestWriteMillis, null, false);
@@ -39,14 +51,20 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
         }
 
         /** What a client reads: all siblings or the last written one, unless they have expired. */
-        public Read visibleToClient(BucketProperties bucket, long nowMillis) {
+        public Read visibleToClient(BucketProperties bucket, long nowMillis, boolean observable) {
             boolean lastWriteWins = bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS;
             return new Read(
                     siblings.visibleAt(nowMillis, lastWriteWins),
                     receipt,
                     lastWriteWins ? maxSiblingWriteMillis() : latestWriteMillis,
                     shortfall,
-                    lacksOnlyMajority);
+                    lacksOnlyMajority,
+                    observable);
+        }
+
+        /** What the client's context says besides its dots. */
+        public Observation observed() {
+            return isObservable ? Observation.of(siblings) : Observation.NONE;
         }
 
         /**
@@ -55,7 +73,12 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
          */
         public Read withLatestWriteMillis() {
             return new Read(
-                    siblings, receipt, maxSiblingWriteMillis(), shortfall, lacksOnlyMajority);
+                    siblings,
+                    receipt,
+                    maxSiblingWriteMillis(),
+                    shortfall,
+                    lacksOnlyMajority,
+                    isObservable);
         }
 
         /** Whether the read may have missed writes that it was meant to find. */

@@ -21,7 +21,9 @@ public sealed interface StrongOutcome
     static StrongOutcome of(RegisterState state) {
         Version version = state.version();
         Content content = state.content();
-        return version == null || content == null ? Absent.ABSENT : new Found(version, content);
+        return version == null || content == null
+                ? Absent.ABSENT
+                : new Found(version, content, 0, state.secret());
     }
 
     /**
@@ -29,8 +31,14 @@ public sealed interface StrongOutcome
      *
      * @param ageNanos a lower bound on how long a replica has held this version; known only for
      *     locks
+     * @param secret as in {@link RegisterState}
      */
-    record Found(Version version, Content content, long ageNanos) implements StrongOutcome {
+    record Found(Version version, Content content, long ageNanos, long secret)
+            implements StrongOutcome {
+
+        public Found(Version version, Content content, long ageNanos) {
+            this(version, content, ageNanos, 0);
+        }
 
         /** Creates a result of unknown age. */
         public Found(Version version, Content content) {

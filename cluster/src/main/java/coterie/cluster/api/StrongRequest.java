@@ -3,6 +3,7 @@ package coterie.cluster.api;
 import coterie.cluster.register.Condition;
 import coterie.cluster.register.FencingToken;
 import coterie.cluster.register.Intent;
+import coterie.cluster.register.Kept;
 import coterie.cluster.register.RegisterOperation;
 import coterie.cluster.register.RegisterResult;
 import coterie.cluster.register.RegisterState;
@@ -93,12 +94,23 @@ public record StrongRequest(
      * @param requestId makes the change idempotent, or null
      * @param expiryAsSent the expiry as the client wrote it, or empty. Retries are matched by this
      *     text, because a time to live yields a different expiry time on each attempt
+     * @param kept anything but {@link Kept#NOTHING} requires cluster version 0.11
      */
     public record Change(
-            Condition condition, Value value, @Nullable String requestId, String expiryAsSent)
+            Condition condition,
+            Value value,
+            @Nullable String requestId,
+            String expiryAsSent,
+            Kept kept)
             implements Action {
+
         public Change {
             expiryAsSent = value.hasExpiry() ? expiryAsSent : "";
+        }
+
+        public Change(
+                Condition condition, Value value, @Nullable String requestId, String expiryAsSent) {
+            this(condition, value, requestId, expiryAsSent, Kept.NOTHING);
         }
 
         /** Creates a change without a client-specified expiry. */
@@ -136,11 +148,14 @@ public record StrongRequest(
                             change.condition(),
                             content,
                             change.requestId(),
-                            change.expiryAsSent()));
+                            change.expiryAsSent(),
+                            change.kept()));
         }
         if (action instanceof PlaceIntent(Intent intent, Condition condition, boolean mayWait)
                 && intent.newValue() instanceof Content content) {
-            Intent compressed = new Intent(intent.id(), intent.attempt(), content.compressed());
+            Intent compressed =
+                    new Intent(
+                            intent.id(), intent.attempt(), content.compressed(), intent.secret());
             return withAction(new PlaceIntent(compressed, condition, mayWait));
         }
         return this;
@@ -160,7 +175,12 @@ public record StrongRequest(
             case Read _, Inspect _ -> new RegisterOperation.Read(fencingToken);
             case Change change ->
                     new RegisterOperation.Write(
-                            versions.get(), change.condition(), change.value(), fencingToken);
+                            versions.get(),
+                            change.condition(),
+                            change.value(),
+                            fencingToken,
+                            null,
+                            change.kept());
             case PlaceIntent placeIntent ->
                     new RegisterOperation.PlaceIntent(
                             placeIntent.intent(), placeIntent.condition(), fencingToken);

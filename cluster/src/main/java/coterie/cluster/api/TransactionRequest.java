@@ -50,9 +50,19 @@ public record TransactionRequest(
      *
      * @param newValue null if the key is only checked
      * @param expiryAsSent see {@link StrongRequest.Change}
+     * @param secret see {@link coterie.cluster.register.Intent}
      */
     public record Part(
-            Key key, Condition condition, @Nullable Value newValue, String expiryAsSent) {
+            Key key,
+            Condition condition,
+            @Nullable Value newValue,
+            String expiryAsSent,
+            long secret) {
+
+        public Part(Key key, Condition condition, @Nullable Value newValue, String expiryAsSent) {
+            this(key, condition, newValue, expiryAsSent, 0);
+        }
+
         /** Creates a part without a client-specified expiry. */
         public Part(Key key, Condition condition, @Nullable Value newValue) {
             this(key, condition, newValue, "");

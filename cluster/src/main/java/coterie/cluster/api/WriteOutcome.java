@@ -1,6 +1,7 @@
 package coterie.cluster.api;
 
 import coterie.storage.update.Change;
+import coterie.storage.update.Observation;
 import coterie.storage.version.CausalContext;
 import org.jspecify.annotations.Nullable;
 
@@ -18,14 +19,25 @@ public sealed interface WriteOutcome
      *     unknown or a map
      * @param partialRead null unless the read before the write reached too few primaries, so that
      *     earlier values may survive
+     * @param observed what a read with this context would have seen
      */
     record Written(
             CausalContext context,
             QuorumReceipt receipt,
             @Nullable Long latestWriteMillis,
             int siblingCount,
-            @Nullable PartialRead partialRead)
+            @Nullable PartialRead partialRead,
+            Observation observed)
             implements WriteOutcome {
+
+        public Written(
+                CausalContext context,
+                QuorumReceipt receipt,
+                @Nullable Long latestWriteMillis,
+                int siblingCount,
+                @Nullable PartialRead partialRead) {
+            this(context, receipt, latestWriteMillis, siblingCount, partialRead, Observation.NONE);
+        }
 
         public Written(
                 CausalContext context, QuorumReceipt receipt, @Nullable Long latestWriteMillis) {
@@ -42,7 +54,7 @@ public sealed interface WriteOutcome
         }
 
         public Written asPartial(PartialRead read) {
-            return new Written(context, receipt, latestWriteMillis, siblingCount, read);
+            return new Written(context, receipt, latestWriteMillis, siblingCount, read, observed);
         }
     }
 

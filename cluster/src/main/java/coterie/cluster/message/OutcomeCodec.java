@@ -12,6 +12,7 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.update.Change;
+import coterie.storage.update.Observation;
 import coterie.storage.version.CausalContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +43,9 @@ final class OutcomeCodec {
     private static final int CONTENDED = 12;
     private static final int WRONG_TYPE = 13;
     private static final int CANCELLED = 14;
+    private static final int ID_IN_USE = 15;
+    private static final int UNSAFE_RESEND = 16;
+    private static final int COUNTER_CHANGED = 17;
 
     private static final int PRESENT = 1;
     private static final int MIN_TARGET_BYTES = 3;
@@ -65,8 +69,11 @@ final class OutcomeCodec {
                 VersionCodec.encode(out, written.context());
                 encode(written.receipt(), out);
                 out.varint(written.siblingCount());
-                if (written.partialRead() != null) {
-                    out.u8(1 + written.partialRead().ordinal());
+                if (written.partialRead() != null || !written.observed().isEmpty()) {
+                    out.u8(written.partialRead() == null ? 0 : 1 + written.partialRead().ordinal());
+                }
+                if (!written.observed().isEmpty()) {
+                    written.observed().encode(out);
                 }
             }
             case WriteOutcome.NotTouched _ ->
@@ -88,6 +95,9 @@ final class OutcomeCodec {
             }
             case Change.WrongType _ -> out.u8(WRONG_TYPE);
             case Change.Cancelled _ -> out.u8(CANCELLED);
+            case Change.IdInUse _ -> out.u8(ID_IN_USE);
+            case Change.UnsafeResend _ -> out.u8(UNSAFE_RESEND);
+            case Change.CounterChanged _ -> out.u8(COUNTER_CHANGED);
             case Change.UnissuedDot rejected -> {
                 out.u8(UNKNOWN_DOTS);
                 out.u64(rejected.lastIssued());
@@ -176,6 +186,10 @@ final class OutcomeCodec {
             case UNKNOWN_DOTS -> new WriteOutcome.Rejected(new Change.UnissuedDot(in.u64()));
             case WRONG_TYPE -> new WriteOutcome.Rejected(Change.WrongType.WRONG_TYPE);
             case CANCELLED -> new WriteOutcome.Rejected(Change.Cancelled.CANCELLED);
+            case ID_IN_USE -> new WriteOutcome.Rejected(Change.IdInUse.ID_IN_USE);
+            case UNSAFE_RESEND -> new WriteOutcome.Rejected(Change.UnsafeResend.UNSAFE_RESEND);
+            case COUNTER_CHANGED ->
+                    new WriteOutcome.Rejected(Change.CounterChanged.COUNTER_CHANGED);
             case QUORUM_NOT_MET -> readQuorumNotMet(in);
             case INVALID_QUORUM -> readInvalidQuorum(in);
             case OVERLOADED -> Failure.Overloaded.OVERLOADED;
@@ -199,7 +213,8 @@ final class OutcomeCodec {
                 receipt,
                 latestMillis,
                 siblingCount,
-                partial == 0 ? null : PARTIAL_READS.get(partial - 1));
+                partial == 0 ? null : PARTIAL_READS.get(partial - 1),
+                in.remaining() == 0 ? Observation.NONE : Observation.decode(in));
     }
 
     private static QuorumReceipt readReceipt(Input in) throws MalformedException {

@@ -12,6 +12,8 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.row.StoredRecord;
+import coterie.storage.version.EntrySelection;
+import coterie.storage.version.Receipt;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -81,7 +83,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
      * @param withHints whether to include the hints that the receiver stores for other members
      * @param knownDigest the digest of a record that the sender already has, so that the reply can
      *     omit it; or null
-     * @param onlyMarkers whether the reply may omit all siblings but the expiry markers
+     * @param selection the only siblings that the reply needs, or null for all
      */
     record Read(
             long id,
@@ -91,16 +93,18 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             int r,
             boolean withHints,
             @Nullable VersionDigest knownDigest,
-            boolean onlyMarkers)
+            @Nullable EntrySelection selection)
             implements PeerRequest<PeerReply.ReadReply> {
 
         private static final int WITH_HINTS = 1;
         private static final int WITH_KNOWN_DIGEST = 2;
         private static final int ONLY_MARKERS = 4;
+        private static final int WITH_REGISTERS = 8;
+        private static final int WITH_RECEIPT = 16;
 
         /** Creates a read whose reply always includes the record. */
         public Read(long id, Epoch epoch, Key key, int n, int r, boolean withHints) {
-            this(id, epoch, key, n, r, withHints, null, false);
+            this(id, epoch, key, n, r, withHints, null, null);
         }
 
         /**
@@ -134,16 +138,39 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
 
         @Override
         public void encode(Output out) {
+            List<Integer> hashes = selection == null ? List.of() : selection.identityHashes();
+            Receipt receipt = selection == null ? null : selection.receipt();
             MessageFields.putKey(out, key);
             out.u8(n);
             out.u8(r);
             out.u8(
                     (withHints ? WITH_HINTS : 0)
                             | (knownDigest != null ? WITH_KNOWN_DIGEST : 0)
-                            | (onlyMarkers ? ONLY_MARKERS : 0));
+                            | (selection != null ? ONLY_MARKERS : 0)
+                            | (hashes.isEmpty() ? 0 : WITH_REGISTERS)
+                            | (receipt != null ? WITH_RECEIPT : 0));
             if (knownDigest != null) {
                 MessageFields.putDigest(out, knownDigest);
             }
+            if (!hashes.isEmpty()) {
+                out.varint(hashes.size());
+                hashes.forEach(out::u32);
+            }
+            if (receipt != null) {
+                out.u64(receipt.idHash());
+                out.u32(receipt.digest());
+            }
+        }
+
+        private static EntrySelection decodeSelection(Input in, int flags)
+                throws MalformedException {
+            List<Integer> hashes = new ArrayList<>();
+            int count = (flags & WITH_REGISTERS) != 0 ? in.count(Integer.BYTES) : 0;
+            while (hashes.size() < count) {
+                hashes.add(in.u32());
+            }
+            return new EntrySelection(
+                    hashes, (flags & WITH_RECEIPT) != 0 ? new Receipt(in.u64(), in.u32()) : null);
         }
 
         static Read decode(long id, Epoch epoch, Input in) throws MalformedException {
@@ -159,7 +186,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                     r,
                     (flags & WITH_HINTS) != 0,
                     (flags & WITH_KNOWN_DIGEST) != 0 ? MessageFields.readDigest(in) : null,
-                    (flags & ONLY_MARKERS) != 0);
+                    (flags & ONLY_MARKERS) != 0 ? decodeSelection(in, flags) : null);
         }
     }
 

@@ -7,6 +7,7 @@ import coterie.cluster.api.StrongRequest.Change;
 import coterie.cluster.register.Condition;
 import coterie.cluster.register.FencingToken;
 import coterie.cluster.register.Intent;
+import coterie.cluster.register.Kept;
 import coterie.cluster.register.RegisterCodec;
 import coterie.cluster.register.RegisterState;
 import coterie.cluster.register.Version;
@@ -31,6 +32,8 @@ public final class StrongCodec {
     private static final int INTEND = 2;
     private static final int RESOLVE = 3;
     private static final int INSPECT = 4;
+    private static final int CHANGE_KEEPING_EXPIRY = 5;
+    private static final int TOUCH = 6;
 
     private static final int ALWAYS = 1;
     private static final int IF_ABSENT = 2;
@@ -44,6 +47,7 @@ public final class StrongCodec {
     private static final int FENCED = 5;
     private static final int ID_IN_USE = 6;
     private static final int UNRESOLVED = 7;
+    private static final int FOUND_WITH_SECRET = 8;
 
     private static final int PRESENT = 1;
 
@@ -52,8 +56,18 @@ public final class StrongCodec {
     static void encode(Output out, StrongRequest.Action action) {
         switch (action) {
             case StrongRequest.Read _ -> out.u8(READ);
-            case Change(Condition condition, Value value, String id, String expiryAsSent) -> {
-                out.u8(CHANGE);
+            case Change(
+                            Condition condition,
+                            Value value,
+                            String id,
+                            String expiryAsSent,
+                            Kept kept) -> {
+                out.u8(
+                        switch (kept) {
+                            case NOTHING -> CHANGE;
+                            case EXPIRY -> CHANGE_KEEPING_EXPIRY;
+                            case CONTENT -> TOUCH;
+                        });
                 encode(out, condition);
                 VersionCodec.encode(out, value);
                 out.text(Objects.requireNonNullElse(id, ""));
@@ -90,7 +104,9 @@ public final class StrongCodec {
         int kind = in.u8();
         return switch (kind) {
             case READ -> StrongRequest.Read.READ;
-            case CHANGE -> decodeChange(in);
+            case CHANGE -> decodeChange(in, Kept.NOTHING);
+            case CHANGE_KEEPING_EXPIRY -> decodeChange(in, Kept.EXPIRY);
+            case TOUCH -> decodeChange(in, Kept.CONTENT);
             case INTEND ->
                     new StrongRequest.PlaceIntent(
                             RegisterCodec.decodeIntent(in), decodeCondition(in));
@@ -111,12 +127,16 @@ public final class StrongCodec {
         };
     }
 
-    private static Change decodeChange(Input in) throws MalformedException {
+    private static Change decodeChange(Input in, Kept kept) throws MalformedException {
         Condition condition = decodeCondition(in);
         Value value = VersionCodec.decodeValue(in);
         String id = in.text();
         return new Change(
-                condition, value, id.isEmpty() ? null : id, value.hasExpiry() ? in.text() : "");
+                condition,
+                value,
+                id.isEmpty() ? null : id,
+                value.hasExpiry() ? in.text() : "",
+                kept);
     }
 
     public static void encode(Output out, StrongOutcome outcome) {
@@ -126,10 +146,13 @@ public final class StrongCodec {
                 RegisterCodec.encode(out, state);
                 out.varint(epoch.value());
             }
-            case StrongOutcome.Found(Version version, Content content, _) -> {
-                out.u8(FOUND);
+            case StrongOutcome.Found(Version version, Content content, _, long secret) -> {
+                out.u8(secret == 0 ? FOUND : FOUND_WITH_SECRET);
                 RegisterCodec.encode(out, version);
                 VersionCodec.encode(out, content);
+                if (secret != 0) {
+                    out.u64(secret);
+                }
             }
             case StrongOutcome.Absent _ -> out.u8(ABSENT);
             case StrongOutcome.IdInUse _ -> out.u8(ID_IN_USE);
@@ -157,11 +180,13 @@ public final class StrongCodec {
 
     /** Returns null for an outcome that only a newer version knows. */
     public static @Nullable StrongOutcome decodeOutcome(Input in) throws MalformedException {
-        return switch (in.u8()) {
-            case FOUND -> {
+        int kind = in.u8();
+        return switch (kind) {
+            case FOUND, FOUND_WITH_SECRET -> {
                 Version version = RegisterCodec.decodeVersion(in);
                 if (VersionCodec.decodeValue(in) instanceof Content content) {
-                    yield new StrongOutcome.Found(version, content);
+                    yield new StrongOutcome.Found(
+                            version, content, 0, kind == FOUND ? 0 : in.u64());
                 }
                 throw new MalformedException("FOUND outcome has a tombstone instead of a value");
             }

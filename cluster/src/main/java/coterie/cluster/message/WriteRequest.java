@@ -17,6 +17,7 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.update.Observation;
 import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.MapPatch;
@@ -239,6 +240,10 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
         // The flags of the optional tail.
         private static final int WITH_R = 1;
         private static final int WITH_ATTEMPT = 2;
+        private static final int WITH_DIGEST = 4;
+        private static final int WITH_AGE = 8;
+        private static final int KEEPS_EXPIRY = 16;
+        private static final int WITH_OBSERVATION = 32;
 
         public ForwardWrite {
             options = options.resolvedAs(quorum);
@@ -302,23 +307,64 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             }
             List<ExtraQuorum> extras =
                     quorum.kind() == Quorum.Kind.SESSION ? List.of() : quorum.extras();
+            encodeTail(out, extras);
+        }
+
+        private void encodeTail(Output out, List<ExtraQuorum> extras) {
             ReplicaCount r = options.r();
             Attempt attempt = options.attempt();
-            if (!extras.isEmpty() || r != null || attempt != null) {
-                out.u8(extras.size());
-                for (ExtraQuorum extra : extras) {
-                    out.u8(extra.n());
-                    MessageFields.putQuorumSize(out, extra.count());
-                    out.u8(extra.isRequired() ? 1 : 0);
-                }
-                out.u8((r != null ? WITH_R : 0) | (attempt != null ? WITH_ATTEMPT : 0));
-                if (r != null) {
-                    MessageFields.putQuorumSize(out, r);
-                }
-                if (attempt != null) {
-                    VersionCodec.encode(out, attempt);
-                }
+            boolean hasAge =
+                    attempt != null
+                            && attempt.hasDigest()
+                            && options.attemptAgeMillis() != WriteOptions.UNKNOWN_AGE;
+            int flags =
+                    (r != null ? WITH_R : 0)
+                            | (attempt != null ? WITH_ATTEMPT : 0)
+                            | (attempt != null && attempt.hasDigest() ? WITH_DIGEST : 0)
+                            | (hasAge ? WITH_AGE : 0)
+                            | (options.keepsExpiry() ? KEEPS_EXPIRY : 0)
+                            | (options.observed().isEmpty() ? 0 : WITH_OBSERVATION);
+            if (extras.isEmpty() && flags == 0) {
+                return;
             }
+            out.u8(extras.size());
+            for (ExtraQuorum extra : extras) {
+                out.u8(extra.n());
+                MessageFields.putQuorumSize(out, extra.count());
+                out.u8(extra.isRequired() ? 1 : 0);
+            }
+            out.u8(flags);
+            if (r != null) {
+                MessageFields.putQuorumSize(out, r);
+            }
+            if (attempt != null) {
+                VersionCodec.encode(out, attempt);
+            }
+            if (hasAge) {
+                out.u32(Math.toIntExact(options.attemptAgeMillis()));
+            }
+            if (!options.observed().isEmpty()) {
+                options.observed().encode(out);
+            }
+        }
+
+        private static WriteOptions decodeOptions(Input in, int n, boolean overwrites)
+                throws MalformedException {
+            int flags = in.remaining() == 0 ? 0 : in.u8();
+            return new WriteOptions(
+                    null,
+                    null,
+                    null,
+                    (flags & WITH_R) != 0 ? MessageFields.readQuorumSize(in, n) : null,
+                    overwrites,
+                    (flags & WITH_ATTEMPT) != 0
+                            ? VersionCodec.decodeAttempt(in, (flags & WITH_DIGEST) != 0)
+                            : null,
+                    (flags & WITH_AGE) != 0
+                            ? MessageFields.readNonNegativeInt(in)
+                            : WriteOptions.UNKNOWN_AGE,
+                    (flags & KEEPS_EXPIRY) != 0,
+                    (flags & WITH_OBSERVATION) != 0 ? Observation.decode(in) : Observation.NONE);
         }
 
         static ForwardWrite decode(long id, Epoch epoch, Input in) throws MalformedException {
@@ -340,8 +386,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                             : new QuorumSpec(n, count, Quorum.Kind.SESSION)
                                     .withMajoritiesOf(new ReplicationFactors(in.u16()));
             int refuseAfterMillis = (flags & MAY_REFUSE) != 0 ? in.u16() : 0;
-            ReplicaCount r = null;
-            Attempt attempt = null;
             if (in.remaining() > 0) {
                 for (int remaining = in.u8(); remaining > 0; remaining--) {
                     int earlierN = MessageFields.readReplicaCount(in);
@@ -352,9 +396,6 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                                                     MessageFields.readQuorumSize(in, earlierN))
                                             .requiredIf(in.u8() != 0));
                 }
-                int tailFlags = in.u8();
-                r = (tailFlags & WITH_R) != 0 ? MessageFields.readQuorumSize(in, n) : null;
-                attempt = (tailFlags & WITH_ATTEMPT) != 0 ? VersionCodec.decodeAttempt(in) : null;
             }
             return new ForwardWrite(
                     id,
@@ -366,7 +407,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     quorum,
                     timeoutMillis,
                     (flags & TRACED) != 0,
-                    new WriteOptions(n, count, kind, r, (flags & OVERWRITES) != 0, attempt),
+                    decodeOptions(in, n, (flags & OVERWRITES) != 0),
                     refuseAfterMillis);
         }
     }

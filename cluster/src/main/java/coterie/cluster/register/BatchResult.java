@@ -147,7 +147,11 @@ final class BatchResult {
         if (isConditionMet && (write.value() instanceof Content || state.isPresent())) {
             resultVersion = write.version();
             appliedWrites.add(proposal);
-            state = state.withWrite(resultVersion, write.value(), ballot);
+            state =
+                    state.withWrite(
+                            resultVersion,
+                            write.kept().combine(write.value(), state.content()),
+                            ballot);
         }
         RegisterOperation.Idempotency idempotency = write.idempotency();
         if (idempotency != null) {

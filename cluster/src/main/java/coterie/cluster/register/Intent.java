@@ -12,12 +12,17 @@ import org.jspecify.annotations.Nullable;
  * @param attempt the attempt that placed the intent, which is also the version of all that
  *     attempt's writes
  * @param newValue the key's new value, or null if the key is only checked
+ * @param secret the key's {@linkplain RegisterState#secret secret} after a commit, or 0 to keep it
  */
-public record Intent(String id, Version attempt, @Nullable Value newValue) {
+public record Intent(String id, Version attempt, @Nullable Value newValue, long secret) {
+
+    public Intent(String id, Version attempt, @Nullable Value newValue) {
+        this(id, attempt, newValue, 0);
+    }
 
     Intent withoutValue() {
         return newValue instanceof Content
-                ? new Intent(id, attempt, RegisterState.OMITTED_VALUE)
+                ? new Intent(id, attempt, RegisterState.OMITTED_VALUE, secret)
                 : this;
     }
 }

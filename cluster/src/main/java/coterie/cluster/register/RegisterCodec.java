@@ -41,6 +41,11 @@ public final class RegisterCodec {
     private static final int VALUE_OMITTED = 2;
     private static final int HAS_RECEIPTS = 4;
     private static final int HAS_INTENT = 8;
+    private static final int HAS_SECRET = 16;
+
+    /** Announces an intent's value, and then its secret. */
+    private static final int VALUE_AND_SECRET = 2;
+
     private static final int WRITTEN = 2;
     private static final int VOTED = 1;
     private static final int PARTIAL = 2;
@@ -108,7 +113,8 @@ public final class RegisterCodec {
                 (version == null ? 0 : HAS_VERSION)
                         | (isValueOmitted ? VALUE_OMITTED : 0)
                         | (intent == null ? 0 : HAS_INTENT)
-                        | (hasReceipts ? HAS_RECEIPTS : 0));
+                        | (hasReceipts ? HAS_RECEIPTS : 0)
+                        | (state.secret() == 0 ? 0 : HAS_SECRET));
         if (version != null) {
             encode(out, version);
         }
@@ -132,21 +138,33 @@ public final class RegisterCodec {
         if (intent != null) {
             encode(out, intent);
         }
+        if (state.secret() != 0) {
+            out.u64(state.secret());
+        }
     }
 
     public static void encode(Output out, Intent intent) {
         Value newValue = intent.newValue();
         out.text(intent.id());
         encode(out, intent.attempt());
-        out.u8(newValue == null ? 0 : 1);
+        out.u8(newValue == null ? 0 : intent.secret() == 0 ? 1 : VALUE_AND_SECRET);
         if (newValue != null) {
             VersionCodec.encode(out, newValue);
+            if (intent.secret() != 0) {
+                out.u64(intent.secret());
+            }
         }
     }
 
     public static Intent decodeIntent(Input in) throws MalformedException {
+        String id = in.text();
+        Version attempt = decodeVersion(in);
+        int kind = in.u8();
         return new Intent(
-                in.text(), decodeVersion(in), in.u8() == 0 ? null : VersionCodec.decodeValue(in));
+                id,
+                attempt,
+                kind == 0 ? null : VersionCodec.decodeValue(in),
+                kind == VALUE_AND_SECRET ? in.u64() : 0);
     }
 
     private static void encode(Output out, Receipts receipts) {
@@ -203,7 +221,8 @@ public final class RegisterCodec {
                 fencingToken,
                 new RecentWrites(ranges, evictedUpTo),
                 receipts,
-                intent);
+                intent,
+                (flags & HAS_SECRET) != 0 ? in.u64() : 0);
     }
 
     public static void encode(Output out, Register register) {

@@ -25,8 +25,18 @@ public sealed interface RegisterOperation {
             Condition condition,
             Value value,
             @Nullable FencingToken fencingToken,
-            @Nullable Idempotency idempotency)
+            @Nullable Idempotency idempotency,
+            Kept kept)
             implements RegisterOperation {
+
+        public Write(
+                Version version,
+                Condition condition,
+                Value value,
+                @Nullable FencingToken fencingToken,
+                @Nullable Idempotency idempotency) {
+            this(version, condition, value, fencingToken, idempotency, Kept.NOTHING);
+        }
 
         /** Creates a write without a request id. */
         public Write(

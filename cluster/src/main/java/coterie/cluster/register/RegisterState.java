@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  *     to that lock permanently
  * @param receipts the results of the recent writes that had a request id
  * @param intent the intent of the transaction that holds the key, or null
+ * @param secret 0, or what the copies of the key's values are encrypted with. It lasts until the
+ *     key is deleted or expires
  */
 public record RegisterState(
         @Nullable Version version,
@@ -20,7 +22,8 @@ public record RegisterState(
         @Nullable FencingToken fencingToken,
         RecentWrites recentWrites,
         Receipts receipts,
-        @Nullable Intent intent) {
+        @Nullable Intent intent,
+        long secret) {
 
     /** The content type of a value that is purged like a tombstone. No client can send it. */
     public static final String PURGEABLE_CONTENT_TYPE = "\0expiring";
@@ -30,6 +33,17 @@ public record RegisterState(
      * header, so no client can store it.
      */
     static final Content OMITTED_VALUE = new Content("\0", new byte[0]);
+
+    /** Creates a state without a secret. */
+    public RegisterState(
+            @Nullable Version version,
+            @Nullable Content content,
+            @Nullable FencingToken fencingToken,
+            RecentWrites recentWrites,
+            Receipts receipts,
+            @Nullable Intent intent) {
+        this(version, content, fencingToken, recentWrites, receipts, intent, 0);
+    }
 
     /** Creates a state without receipts or an intent. */
     public RegisterState(
@@ -84,7 +98,8 @@ public record RegisterState(
                         && !requestToken.equals(fencingToken)
                         && conflictingToken(requestToken) == null;
         return isNew
-                ? new RegisterState(version, content, requestToken, recentWrites, receipts, intent)
+                ? new RegisterState(
+                        version, content, requestToken, recentWrites, receipts, intent, secret)
                 : this;
     }
 
@@ -96,7 +111,8 @@ public record RegisterState(
                 fencingToken,
                 recentWrites.plus(newVersion, ballot),
                 receipts,
-                intent);
+                intent,
+                newValue == null ? 0 : secret);
     }
 
     /** When its value expires, or {@link Value#NEVER}. */
@@ -119,7 +135,8 @@ public record RegisterState(
     }
 
     RegisterState withReceipts(Receipts newReceipts) {
-        return new RegisterState(version, content, fencingToken, recentWrites, newReceipts, intent);
+        return new RegisterState(
+                version, content, fencingToken, recentWrites, newReceipts, intent, secret);
     }
 
     /** Whether the register has the intent of this transaction attempt. */
@@ -128,7 +145,8 @@ public record RegisterState(
     }
 
     RegisterState withIntent(Intent newIntent) {
-        return new RegisterState(version, content, fencingToken, recentWrites, receipts, newIntent);
+        return new RegisterState(
+                version, content, fencingToken, recentWrites, receipts, newIntent, secret);
     }
 
     /**
@@ -137,11 +155,18 @@ public record RegisterState(
      */
     public RegisterState withIntentResolved(boolean isCommitted) {
         if (intent == null || intent.newValue() == null || !isCommitted) {
-            return new RegisterState(version, content, fencingToken, recentWrites, receipts, null);
+            return new RegisterState(
+                    version, content, fencingToken, recentWrites, receipts, null, secret);
         }
         Content newValue = intent.newValue() instanceof Content value ? value : null;
         return new RegisterState(
-                intent.attempt(), newValue, fencingToken, recentWrites, receipts, null);
+                intent.attempt(),
+                newValue,
+                fencingToken,
+                recentWrites,
+                receipts,
+                null,
+                newValue == null ? 0 : intent.secret() != 0 ? intent.secret() : secret);
     }
 
     /** The combined size of the value and the intent's value. */
@@ -169,7 +194,8 @@ public record RegisterState(
                 fencingToken,
                 recentWrites,
                 receipts,
-                intent == null ? null : intent.withoutValue());
+                intent == null ? null : intent.withoutValue(),
+                secret);
     }
 
     boolean lacksValue() {

@@ -16,6 +16,7 @@ import coterie.cluster.environment.ShardDependencies;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
 import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.settings.NodeSettings;
 import coterie.cluster.status.Freshness;
@@ -424,5 +425,10 @@ public final class ShardContext {
         double fraction =
                 (double) recordMemory.maxBytesPerShard() / SHARD_MEMORY_FOR_FULL_CACHES_BYTES;
         return (int) (fullSize * Math.clamp(fraction, 1.0 / MAX_CACHE_SIZE_DIVISOR, 1));
+    }
+
+    /** Whether every member understands receipts, finished writes and observations. */
+    public boolean storesReceipts() {
+        return rings().metadata().supports(ClusterVersion.V0_11);
     }
 }

@@ -30,26 +30,34 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Target;
 import coterie.ring.property.Gen;
+import coterie.storage.map.SeenCounters;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.row.Stamp;
 import coterie.storage.scan.DeletedRun;
 import coterie.storage.scan.KeyRange;
 import coterie.storage.update.Change;
+import coterie.storage.update.Observation;
 import coterie.storage.version.Actor;
 import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.EntrySelection;
+import coterie.storage.version.KeptExpiry;
 import coterie.storage.version.MapPatch;
+import coterie.storage.version.Receipt;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -195,7 +203,7 @@ final class MessageExamples {
                         random.nextBoolean()
                                 ? null
                                 : new VersionDigest(random.nextLong(), random.nextLong()),
-                        random.nextBoolean());
+                        random.nextBoolean() ? null : selection(replicaCount));
             }
             case 1 ->
                     new WriteRequest.Replicate(
@@ -471,6 +479,24 @@ final class MessageExamples {
                 null,
                 quorumSize(replicaCount, random),
                 random.nextBoolean(),
-                replicaCount % 2 == 0 ? null : new Attempt(-replicaCount, 100 * replicaCount));
+                replicaCount % 2 == 0
+                        ? null
+                        : new Attempt(-replicaCount, 100 * replicaCount, replicaCount, true),
+                replicaCount % 2 == 0 ? WriteOptions.UNKNOWN_AGE : replicaCount,
+                replicaCount > 2,
+                replicaCount < 3
+                        ? Observation.NONE
+                        : new Observation(
+                                List.of(-1L, 7L),
+                                replicaCount,
+                                new KeptExpiry(3, replicaCount - 3, 1_000),
+                                new SeenCounters(
+                                        new TreeMap<>(Map.of(5L, BigInteger.TEN.negate())), -2)));
+    }
+
+    private static EntrySelection selection(int number) {
+        return number % 2 == 0
+                ? EntrySelection.ONLY_MARKERS
+                : new EntrySelection(List.of(number, -number), new Receipt(-number, number));
     }
 }

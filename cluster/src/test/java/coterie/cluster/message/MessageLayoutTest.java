@@ -45,7 +45,9 @@ import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.EntrySelection;
 import coterie.storage.version.MapPatch;
+import coterie.storage.version.Receipt;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
@@ -108,8 +110,27 @@ class MessageLayoutTest {
                 new PeerRequest.Read(ID, EPOCH, KEY, 1, 1, true),
                 "01" + HEADER + KEY_BYTES + "01" + "01" + "01");
         assertLayout(
-                new PeerRequest.Read(ID, EPOCH, KEY, 3, 2, false, null, true),
+                new PeerRequest.Read(
+                        ID, EPOCH, KEY, 3, 2, false, null, EntrySelection.ONLY_MARKERS),
                 "01" + HEADER + KEY_BYTES + "03" + "02" + "04");
+        assertLayout(
+                new PeerRequest.Read(
+                        ID,
+                        EPOCH,
+                        KEY,
+                        3,
+                        2,
+                        false,
+                        null,
+                        new EntrySelection(List.of(5), new Receipt(6, 7))),
+                "01"
+                        + HEADER
+                        + KEY_BYTES
+                        + "03"
+                        + "02"
+                        + "1c"
+                        + "0100000005"
+                        + "000000000000000600000007");
         assertLayout(
                 new WriteRequest.Replicate(
                         ID, EPOCH, KEY, new ReplicatedRecord(SIBLINGS, 3), null, 2_000),

@@ -97,6 +97,8 @@ record OrdinaryKeyRangeSource(
 
     private RangeOutcome.Entry entry(Key key, ReadOutcome.Read read) {
         return new RangeOutcome.Entry(
-                key, read.visibleToClient(bucket, shard.expiryCutoffMillis()), null);
+                key,
+                read.visibleToClient(bucket, shard.expiryCutoffMillis(), shard.storesReceipts()),
+                null);
     }
 }

@@ -25,6 +25,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.storage.update.Change;
+import coterie.storage.update.Observation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -212,7 +213,11 @@ public sealed interface PrefixDelete {
                 long nanos = remainingNanos.getAsLong();
                 store.put(
                         new PutRequest(key, TOMBSTONE, null, page.n(), w, page.kind(), nanos)
-                                .withContext(read.siblings().context(), read.latestWriteMillis()),
+                                .withContext(read.siblings().context(), read.latestWriteMillis())
+                                .withObserved(
+                                        read.isObservable()
+                                                ? Observation.withinWrite(read.siblings())
+                                                : Observation.NONE),
                         outcome -> listener.accept(outcomeOf(outcome, total)));
             }
         }

@@ -122,7 +122,7 @@ final class ReadCheck extends Operation<Void> {
                                     r,
                                     true,
                                     ReadReplies.digestIfLarge(request.key(), firstRecord),
-                                    false);
+                                    null);
             if (node.equals(shard().self())) {
                 replica.read(read.apply(0), reply -> onReply(node, reply));
             } else if (canAsk(node)) {

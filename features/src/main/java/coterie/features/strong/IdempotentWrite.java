@@ -4,6 +4,7 @@ import coterie.cluster.api.Failure.ReplicaState;
 import coterie.cluster.api.StrongRequest;
 import coterie.cluster.register.Ballot;
 import coterie.cluster.register.Condition;
+import coterie.cluster.register.Kept;
 import coterie.cluster.register.Proposal;
 import coterie.cluster.register.Receipts;
 import coterie.cluster.register.RegisterOperation;
@@ -64,7 +65,9 @@ final class IdempotentWrite {
                     case Condition.Absent _ -> "*";
                     case Condition.Unchanged(Version version) -> version.toString();
                 };
-        String expiry = change.expiryAsSent().isEmpty() ? "" : " " + change.expiryAsSent();
+        String expiry =
+                (change.expiryAsSent().isEmpty() ? "" : " " + change.expiryAsSent())
+                        + (change.kept() == Kept.NOTHING ? "" : " " + change.kept());
         ByteBuffer digest =
                 change.value() instanceof Content content
                         ? RequestId.hash(
@@ -88,7 +91,8 @@ final class IdempotentWrite {
                         change.condition(),
                         change.value(),
                         request.fencingToken(),
-                        new RegisterOperation.Idempotency(id, checkedUpTo));
+                        new RegisterOperation.Idempotency(id, checkedUpTo),
+                        change.kept());
         proposers.propose(request.key(), write, remainingNanos(), this::onResult);
     }
 

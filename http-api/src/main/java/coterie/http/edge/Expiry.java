@@ -3,6 +3,7 @@ package coterie.http.edge;
 import coterie.cluster.api.Failure;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.Problem;
 import coterie.http.protocol.RequestRejectedException;
@@ -24,10 +25,15 @@ import org.jspecify.annotations.Nullable;
  * @param expiresAtMillis the point in time, or {@link Value#NEVER}
  */
 public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) {
-    public static final CharSequence TTL = HttpHeaders.createOptimized("Coterie-TTL");
-    public static final CharSequence EXPIRES = HttpHeaders.createOptimized("Coterie-Expires");
+    public static final CharSequence TTL = RequestOption.TTL.header();
+    public static final CharSequence EXPIRES = RequestOption.EXPIRES.header();
 
     public static final Expiry BUCKET_DEFAULT = new Expiry("", 0, Value.NEVER);
+
+    /**
+     * The expiry of the value that the write replaces, or the bucket's default if there is none.
+     */
+    public static final Expiry KEEP = new Expiry("keep", 0, Value.NEVER);
 
     private static final Pattern RFC_3339 =
             Pattern.compile(
@@ -51,6 +57,10 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
             throw RequestRejectedException.badRequest(
                     "PATCH changes a value's expiry, so it needs " + TTL + " or " + EXPIRES);
         }
+        if (expiry.equals(KEEP)) {
+            throw RequestRejectedException.badRequest(
+                    TTL + " is 'keep', but PATCH changes nothing except the expiry");
+        }
         return expiry;
     }
 
@@ -68,7 +78,9 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
                             + " are both given, but a value has only one expiry");
         }
         if (ttl != null) {
-            return new Expiry(ttl, parseTtl(ttlName, ttl), Value.NEVER);
+            return ttl.equalsIgnoreCase(KEEP.originalText)
+                    ? KEEP
+                    : new Expiry(ttl, parseTtl(ttlName, ttl), Value.NEVER);
         }
         return expiresAt == null
                 ? BUCKET_DEFAULT
@@ -108,19 +120,26 @@ public record Expiry(String originalText, long ttlMillis, long expiresAtMillis) 
         return HeaderValues.invalidValue(name, HeaderValues.abbreviate(text), allowed);
     }
 
-    /** Rejects the headers in a request on which they would have no effect. */
-    public static void rejectHeaders(MultiMap headers) {
-        if (headers.contains(TTL) || headers.contains(EXPIRES)) {
+    /**
+     * Whether this is {@link #KEEP}.
+     *
+     * @throws RequestRejectedException if it is, but not all members understand that. The status is
+     *     the one of a node that does not
+     */
+    public boolean keeps(ClusterView cluster) {
+        if (equals(KEEP) && !cluster.metadata().supports(ClusterVersion.V0_11)) {
             throw RequestRejectedException.badRequest(
-                    (headers.contains(TTL) ? TTL : EXPIRES)
-                            + " applies only to PUT, POST and PATCH of one key");
+                    "the time to live 'keep' needs cluster version 0.11: finalize the upgrade");
         }
+        return equals(KEEP);
     }
 
     /** The expiry time of a value that is written to the bucket now, or {@link Value#NEVER}. */
     public long resolve(ClusterView cluster, String bucket) {
         long ttl =
-                originalText.isEmpty() ? cluster.metadata().bucket(bucket).ttlMillis() : ttlMillis;
+                originalText.isEmpty() || equals(KEEP)
+                        ? cluster.metadata().bucket(bucket).ttlMillis()
+                        : ttlMillis;
         if (ttl == 0) {
             return expiresAtMillis;
         }

@@ -2,6 +2,7 @@ package coterie.http.edge;
 
 import coterie.cluster.metadata.Credential;
 import coterie.cluster.metadata.Grant;
+import coterie.features.strong.transaction.OnceRecords;
 import coterie.http.protocol.ApiOperation;
 import coterie.http.protocol.KeyPath;
 import coterie.http.protocol.Problem;
@@ -9,6 +10,7 @@ import coterie.http.protocol.ProblemCode;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.http.protocol.RequestTarget;
 import io.vertx.core.http.HttpServerResponse;
+import java.util.function.Predicate;
 
 /**
  * The checks that every request passes before its endpoint: origin, host, header names, resource
@@ -55,6 +57,7 @@ public final class RequestFilter {
             exchange.framing().setConnectionClose();
         }
         unknownHeaders.reject(exchange.headers());
+        RequestOption.rejectUnused(exchange.telemetry().operation(), exchange.headers());
         if (exchange.telemetry().operation().requiredRole() == ApiOperation.RequiredRole.NONE) {
             endpoint.serve(exchange, target);
             return;
@@ -124,9 +127,17 @@ public final class RequestFilter {
         }
         switch (operation.requiredRole()) {
             case NONE, DEFERRED, ANY_ROLE -> {}
-            case READ -> requireRole(caller, Grant.Role.READ, KeyPath.targetBucket(target.path()));
-            case WRITE ->
-                    requireRole(caller, Grant.Role.WRITE, KeyPath.targetBucket(target.path()));
+            case READ -> {
+                String bucket = KeyPath.targetBucket(target.path());
+                // The route decides whether the key is one of the caller's own records.
+                if (operation != ApiOperation.STRONG_GET || !bucket.equals(OnceRecords.BUCKET)) {
+                    requireRole(caller, roleFor(Grant.Role.READ, bucket), bucket);
+                }
+            }
+            case WRITE -> {
+                String bucket = KeyPath.targetBucket(target.path());
+                requireRole(caller, roleFor(Grant.Role.WRITE, bucket), bucket);
+            }
             case ADMIN ->
                     requireRole(caller, Grant.Role.ADMIN, KeyPath.targetBucket(target.path()));
             case BACKUP -> requireRole(caller, Grant.Role.BACKUP, Grant.ALL);
@@ -140,7 +151,25 @@ public final class RequestFilter {
      * @throws RequestRejectedException unless the caller has the role on the bucket
      */
     public static void requireRole(HttpExchange exchange, Grant.Role role, String bucket) {
-        exchange.authorize(caller -> requireRole(caller, role, bucket));
+        exchange.authorize(caller -> requireRole(caller, roleFor(role, bucket), bucket));
+    }
+
+    /** Checks that the caller passes the test, and otherwise names the role that it lacks. */
+    public static void requireRoleUnless(
+            HttpExchange exchange,
+            Predicate<Credential> isAllowed,
+            Grant.Role role,
+            String bucket) {
+        exchange.authorize(caller -> {
+            if (!isAllowed.test(caller)) {
+                requireRole(caller, role, bucket);
+            }
+        });
+    }
+
+    /** The bucket of {@link OnceRecords} as a whole has the records of all callers. */
+    private static Grant.Role roleFor(Grant.Role usual, String bucket) {
+        return bucket.equals(OnceRecords.BUCKET) ? Grant.Role.ADMIN : usual;
     }
 
     private static void requireRole(Credential caller, Grant.Role role, String bucket) {

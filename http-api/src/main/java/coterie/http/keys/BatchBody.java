@@ -27,6 +27,7 @@ final class BatchBody {
                                     "ttl",
                                     "expiresAt",
                                     "id",
+                                    "attempt",
                                     "overwrite"),
                             MapUpdateBody.OPERATIONS.stream())
                     .toList();

@@ -1,6 +1,7 @@
 package coterie.http.keys;
 
 import coterie.cluster.api.KeyWrite;
+import coterie.cluster.api.WriteOptions;
 import coterie.cluster.metadata.Grant;
 import coterie.console.UsageReport.Kind;
 import coterie.http.edge.AdmissionControl;
@@ -116,8 +117,8 @@ public record BatchRoute(
         private @Nullable Subrequests<KeyResult> subrequests;
 
         /**
-         * The writes of these keys ignore the attempt, because resending one would cancel the
-         * others.
+         * The writes of these keys ignore the batch's attempt, because resending one would cancel
+         * the others.
          */
         private final Set<Key> repeatedKeys = new HashSet<>();
 
@@ -150,9 +151,7 @@ public record BatchRoute(
                         ContextTokens.decodeOptional(
                                 key, entry.fields().optional("context"), "context");
                 KeyWrite write = parseWrite(key, entry);
-                Boolean overwrite = entry.fields().overwrite();
-                return new Parsed(
-                        key, operation, () -> item(key, operation, context, write, overwrite));
+                return new Parsed(key, operation, () -> item(key, entry, context, write));
             } catch (RequestRejectedException e) {
                 return new Parsed(
                         key,
@@ -204,16 +203,39 @@ public record BatchRoute(
                                     .parseOptions(exchange, cacheKey.bucket(), cacheKey.kind()));
         }
 
+        private RequestHeaders optionsOf(Key key, BatchBody.Entry entry, KeyWrite write) {
+            boolean isRead = entry.operation() == ApiOperation.GET;
+            KeyEntry fields = entry.fields();
+            RequestHeaders options =
+                    authorizeAndGetOptions(key, isRead)
+                            .withOverwrite(fields.overwrite())
+                            .keepingExpiry(
+                                    write instanceof KeyWrite.Store
+                                            && fields.expiry()
+                                                    .keeps(route.keyOperations().cluster()));
+            String attempt = fields.optional("attempt");
+            if (attempt != null && isRead) {
+                throw fields.invalid("has an attempt, but only a write takes one");
+            }
+            if (attempt != null || !repeatedKeys.contains(key)) {
+                return options.withAttempt("attempt", attempt);
+            }
+            if (options.write().attemptAgeMillis() != WriteOptions.UNKNOWN_AGE
+                    && fields.optional("id") == null) {
+                throw fields.invalid(
+                        "is one of several writes of its key, so its resend needs an attempt of its own");
+            }
+            return options.withoutAttempt();
+        }
+
         private Item item(
                 Key key,
-                ApiOperation operation,
+                BatchBody.Entry entry,
                 ContextTokens.@Nullable ClientContext context,
-                KeyWrite write,
-                @Nullable Boolean overwrite) {
+                KeyWrite write) {
+            ApiOperation operation = entry.operation();
             boolean isRead = operation == ApiOperation.GET;
-            RequestHeaders requested = authorizeAndGetOptions(key, isRead).withOverwrite(overwrite);
-            RequestHeaders options =
-                    repeatedKeys.contains(key) ? requested.withoutAttempt() : requested;
+            RequestHeaders options = optionsOf(key, entry, write);
             KeyOperations keys = route.keyOperations();
             return isRead
                     ? new Item(

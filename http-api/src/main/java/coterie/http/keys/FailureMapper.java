@@ -218,6 +218,30 @@ final class FailureMapper {
                             "a later attempt of this write to '"
                                     + key
                                     + "' has cancelled it; each new write needs a new id in Coterie-Attempt");
+            case Change.IdInUse _ ->
+                    Problem.of(
+                            ProblemCode.ID_IN_USE,
+                            isMapUpdate
+                                    ? "an update of '"
+                                            + key
+                                            + "' with other changes or another expiry has already used the request id"
+                                    : "a different write of '"
+                                            + key
+                                            + "' has already used the id in Coterie-Attempt");
+            case Change.UnsafeResend _ ->
+                    Problem.of(
+                                    ProblemCode.CONFLICT,
+                                    "it is not known whether an earlier attempt of this write to '"
+                                            + key
+                                            + "' has taken effect, so the resend could undo later writes; read the key")
+                            .with("outcome", "unknown");
+            case Change.CounterChanged _ ->
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "a counter of '"
+                                    + key
+                                    + "' has changed since the read of the context, and what that"
+                                    + " read saw cannot be removed alone: read the map again");
             case Change.UnissuedDot _ ->
                     Problem.badRequest(
                             "Coterie-Context covers writes that the coordinating replica never"
@@ -232,7 +256,8 @@ final class FailureMapper {
                     "'" + key + "' has a value that the context does not cover");
         }
         Problem problem = problem(key, rejected, action instanceof KeyWrite.UpdateMap);
-        if (!(action instanceof KeyWrite.UpdateMap(MapUpdate update)) || !update.hasRequestId()) {
+        if (!(action instanceof KeyWrite.UpdateMap(MapUpdate update))
+                || (update.receipt() == null && !update.hasRequestId())) {
             return problem;
         }
         if (rejected instanceof Change.SiblingsTooLarge(long limit) && limit != update.maxBytes()) {

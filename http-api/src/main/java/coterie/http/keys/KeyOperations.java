@@ -26,6 +26,8 @@ import coterie.http.usage.Use;
 import coterie.ring.Key;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.update.Change;
+import coterie.storage.version.Content;
+import coterie.storage.version.KeptExpiry;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.util.function.Consumer;
@@ -42,7 +44,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
      * Coterie-Session} to the response.
      */
     RequestHeaders parseOptions(HttpExchange exchange, String bucket, RequestKind kind) {
-        StrongKeyHeaders.rejectFencingToken(exchange.headers());
+
         RequestHeaders options = RequestHeaders.read(exchange.headers(), kind, bucket, cluster);
         if (options.isSession()) {
             exchange.header(RequestHeaders.SESSION, "1");
@@ -106,7 +108,9 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                         action,
                         context == null ? null : context.context(),
                         context == null ? null : context.latestMillis(),
-                        options.write(),
+                        context == null || context.observed().isEmpty()
+                                ? options.write()
+                                : options.write().withObserved(context.observed()),
                         timeoutNanos,
                         trace),
                 listener);
@@ -125,15 +129,15 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             int maxBytes,
             Expiry expiry,
             boolean isForced) {
-        MapUpdate update = MapUpdateBody.parse(json, requestId, maxBytes);
+        MapUpdate update = MapUpdateBody.parse(json, requestId, expiry.originalText(), maxBytes);
         if (update.added().size() > MapUpdate.MAX_ENTRIES) {
             throw new RequestRejectedException(
                     FailureMapper.problem(
                             key, new Change.TooManySiblings(MapUpdate.MAX_ENTRIES), true));
         }
         BucketProperties bucket = cluster.metadata().bucket(key.bucket());
-        boolean usesBucketTtl =
-                !isForced && bucket.ttlMillis() != 0 && expiry.equals(Expiry.BUCKET_DEFAULT);
+        boolean keepsExpiry = expiry.keeps(cluster);
+        boolean namesExpiry = !keepsExpiry && !expiry.equals(Expiry.BUCKET_DEFAULT);
         if (!isForced && bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS) {
             throw RequestRejectedException.conflict(
                     "the bucket '"
@@ -141,10 +145,10 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                             + "' has last-write-wins, which does not apply to maps;"
                             + " remove the property, or force the update");
         }
-        if (usesBucketTtl || !expiry.equals(Expiry.BUCKET_DEFAULT)) {
+        if (namesExpiry || (!isForced && bucket.ttlMillis() != 0)) {
             update = update.expiringAt(expiry.resolve(cluster, key.bucket()));
         }
-        return new KeyWrite.UpdateMap(update);
+        return new KeyWrite.UpdateMap(keepsExpiry ? update.keepingExpiry() : update);
     }
 
     void read(
@@ -188,10 +192,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     private KeyResult result(Key key, ReadOutcome.Read read) {
         Siblings siblings = read.siblings();
-        String context =
-                siblings.context().isEmpty()
-                        ? null
-                        : ContextTokens.encode(key, siblings.context(), read.latestWriteMillis());
+        String context = siblings.context().isEmpty() ? null : ContextTokens.encode(key, read);
         if (siblings.isAbsent()) {
             Problem problem =
                     ReadResponseWriter.notFound(
@@ -207,17 +208,28 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             case WriteOutcome.Written written
                     when action instanceof KeyWrite.UpdateMap(MapUpdate update) ->
                     KeyResult.written(key, null)
-                            .expiringAt(update.expiresAtMillis().orElse(Value.NEVER))
+                            .expiringAt(
+                                    update.expiresOnlyIfNew()
+                                            ? Value.NEVER
+                                            : update.expiresAtMillis().orElse(Value.NEVER))
                             .withPartialRead(written.partialRead());
             case WriteOutcome.Written written -> {
                 meter.recordSiblings(key, written.siblingCount());
+                // The stored value may have kept an expiry, or be that of an earlier attempt.
+                KeptExpiry kept = written.observed().expiry();
                 yield new KeyResult(
                         204,
                         key,
-                        ContextTokens.encode(key, written.context(), written.latestWriteMillis()),
+                        ContextTokens.encode(
+                                key,
+                                written.context(),
+                                written.latestWriteMillis(),
+                                written.observed()),
                         null,
                         null,
-                        action.expiresAtMillis(),
+                        action instanceof KeyWrite.Store(Content _) && kept != null
+                                ? kept.expiresAtMillis()
+                                : action.expiresAtMillis(),
                         written,
                         written.partialRead());
             }

@@ -85,6 +85,10 @@ public final class KeyRoutes {
             if (options.isSession()) {
                 throw RequestHeaders.sessionNotSupported("?replica=");
             }
+            if (context != null) {
+                throw RequestRejectedException.badRequest(
+                        RequestHeaders.CONTEXT + " cannot be combined with replica");
+            }
             keyOperations
                     .store()
                     .readReplica(
@@ -202,7 +206,7 @@ public final class KeyRoutes {
                                 new KeyWrite.Store(
                                         content.expiringAt(expiry.resolve(cluster, key.bucket()))),
                                 context,
-                                options,
+                                options.keepingExpiry(expiry.keeps(cluster)),
                                 body));
     }
 

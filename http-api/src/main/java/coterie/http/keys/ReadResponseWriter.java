@@ -77,7 +77,7 @@ final class ReadResponseWriter {
             ReadOutcome.Read read,
             Siblings siblings,
             boolean hasStrongKeys) {
-        String token = ContextTokens.encode(key, siblings.context(), read.latestWriteMillis());
+        String token = ContextTokens.encode(key, read);
         if (siblings.isAbsent()) {
             // A client that sends no entity tag is assumed to have no value.
             return new PreparedResponse(
@@ -156,7 +156,8 @@ final class ReadResponseWriter {
      * treat 300 as an error.
      */
     private static boolean isSiblingsRoute(HttpExchange exchange) {
-        return RequestTarget.of(exchange.request().uri()).path().startsWith(SIBLINGS_PATH);
+        String uri = exchange.request().uri();
+        return (uri.startsWith("/") ? uri : RequestTarget.of(uri).path()).startsWith(SIBLINGS_PATH);
     }
 
     private static @Nullable Content singleValue(Siblings siblings) {

@@ -20,6 +20,8 @@ import java.math.BigInteger;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +57,8 @@ public record RequestHeaders(
     public static final CharSequence SIBLINGS = HttpHeaders.createOptimized("Coterie-Siblings");
     public static final CharSequence ATTEMPT = HttpHeaders.createOptimized("Coterie-Attempt");
 
-    private static final int ATTEMPT_ID_DIGITS = 16;
+    private static final Pattern ATTEMPT_PATTERN =
+            Pattern.compile("(\\p{XDigit}{16})\\.([0-9]{1,10})(?:;age=([0-9]{1,15}))?");
 
     RequestHeaders(
             @Nullable Integer n,
@@ -69,33 +72,41 @@ public record RequestHeaders(
 
     /** Adds the options of a write that may read first. */
     RequestHeaders withWriteOptions(MultiMap headers) {
-        return with(
-                new WriteOptions(
+        return with(new WriteOptions(
                         n,
                         requiredReplicas,
                         kind,
                         parseReplicaCount(R, HeaderValues.singleValue(headers, R)),
                         HeaderValues.parseBoolean(headers, OVERWRITE),
-                        parseAttempt(HeaderValues.singleValue(headers, ATTEMPT))));
+                        null))
+                .withAttempt(ATTEMPT, HeaderValues.singleValue(headers, ATTEMPT));
     }
 
-    private static @Nullable Attempt parseAttempt(@Nullable String text) {
+    /** Adds the attempt from the header or field of this name, if there is one. */
+    RequestHeaders withAttempt(CharSequence name, @Nullable String text) {
         if (text == null) {
-            return null;
+            return this;
         }
-        try {
-            if (text.indexOf('.') == ATTEMPT_ID_DIGITS && text.indexOf('+') < 0) {
-                return new Attempt(
-                        HexFormat.fromHexDigitsToLong(text, 0, ATTEMPT_ID_DIGITS),
-                        Integer.parseInt(text, ATTEMPT_ID_DIGITS + 1, text.length(), 10));
-            }
-        } catch (IllegalArgumentException _) {
-            // The error below describes the whole format.
+        Matcher matcher = ATTEMPT_PATTERN.matcher(text);
+        long number = matcher.matches() ? Long.parseLong(matcher.group(2)) : 0;
+        if (number < 1 || number > Integer.MAX_VALUE) {
+            throw HeaderValues.invalidValue(
+                    name,
+                    text,
+                    "16 hexadecimal digits, a dot, and a number from 1 to "
+                            + Integer.MAX_VALUE
+                            + ", with an optional ;age=MILLISECONDS");
         }
-        throw HeaderValues.invalidValue(
-                ATTEMPT,
-                text,
-                "16 hexadecimal digits, a dot, and a number from 1 to " + Integer.MAX_VALUE);
+        return with(
+                write.withAttempt(
+                        new Attempt(HexFormat.fromHexDigitsToLong(matcher.group(1)), (int) number),
+                        matcher.group(3) == null
+                                ? WriteOptions.UNKNOWN_AGE
+                                : Long.parseLong(matcher.group(3))));
+    }
+
+    RequestHeaders keepingExpiry(boolean keeps) {
+        return keeps ? with(write.keepingExpiry()) : this;
     }
 
     RequestHeaders withoutAttempt() {
@@ -350,13 +361,7 @@ public record RequestHeaders(
      * @throws RequestRejectedException if a header is present that applies only to a single key
      */
     static void rejectSingleKeyHeaders(MultiMap headers, String request) {
-        for (CharSequence name :
-                List.of(
-                        CONTEXT,
-                        "If-Match",
-                        "If-None-Match",
-                        StrongKeyHeaders.REQUEST_ID,
-                        StrongKeyHeaders.FENCING_TOKEN)) {
+        for (String name : List.of("If-Match", "If-None-Match")) {
             if (headers.contains(name)) {
                 throw RequestRejectedException.badRequest(
                         name + " applies to one key, not to " + request);

@@ -26,7 +26,6 @@ public final class StrongKeyHeaders {
                     RequestHeaders.R,
                     RequestHeaders.W,
                     RequestHeaders.QUORUM,
-                    RequestHeaders.CONTEXT,
                     RequestHeaders.SESSION);
 
     public static final String REQUEST_ID = "Coterie-Request-Id";
@@ -78,12 +77,12 @@ public final class StrongKeyHeaders {
      */
     static void rejectSingleKeyHeaders(MultiMap headers) {
         rejectOrdinaryKeyHeaders(headers);
-        for (String name : List.of(IF_MATCH, IF_NONE_MATCH, REQUEST_ID)) {
+        for (String name : List.of(IF_MATCH, IF_NONE_MATCH)) {
             if (headers.contains(name)) {
                 throw RequestRejectedException.badRequest(
                         name
                                 + " applies only to requests for one key; a transaction has its"
-                                + " conditions in the body and its id in the path");
+                                + " conditions in the body");
             }
         }
     }
@@ -110,9 +109,11 @@ public final class StrongKeyHeaders {
     static Problem idInUse(MultiMap headers, Key key) {
         return Problem.of(
                 ProblemCode.ID_IN_USE,
-                REQUEST_ID
-                        + " is '"
-                        + headers.get(REQUEST_ID)
+                (headers.contains(REQUEST_ID)
+                                ? REQUEST_ID + " is '" + headers.get(REQUEST_ID)
+                                : RequestHeaders.ATTEMPT
+                                        + " is '"
+                                        + headers.get(RequestHeaders.ATTEMPT))
                         + "', but a write of '"
                         + key
                         + "' with another value or condition has already used that id");
@@ -146,15 +147,12 @@ public final class StrongKeyHeaders {
     }
 
     /**
-     * Parses the condition of a touch, a PATCH that changes only the expiry. It needs an existing
-     * value and is idempotent, so it accepts neither If-None-Match nor a request id.
+     * Parses the condition of a touch, a PATCH that changes only the expiry of an existing value.
      */
     static Condition touchCondition(MultiMap headers) {
-        for (String name : List.of(IF_NONE_MATCH, REQUEST_ID)) {
-            if (headers.contains(name)) {
-                throw RequestRejectedException.badRequest(
-                        name + " does not apply to PATCH, which takes only If-Match");
-            }
+        if (headers.contains(IF_NONE_MATCH)) {
+            throw RequestRejectedException.badRequest(
+                    IF_NONE_MATCH + " does not apply to PATCH, which takes only If-Match");
         }
         return condition(headers);
     }
@@ -196,20 +194,6 @@ public final class StrongKeyHeaders {
                         + Key.MAX_BUCKET_LENGTH
                         + " of A-Za-z0-9._:/-, and its fencing token, from 0 to "
                         + Long.MAX_VALUE);
-    }
-
-    /**
-     * For requests that have no strong key in which to record a fencing token.
-     *
-     * @throws RequestRejectedException if the request has a fencing token
-     */
-    static void rejectFencingToken(MultiMap headers) {
-        if (headers.contains(FENCING_TOKEN)) {
-            throw RequestRejectedException.badRequest(
-                    FENCING_TOKEN
-                            + " applies only to one strong key or a transaction, not to an ordinary"
-                            + " key, a listing or a snapshot");
-        }
     }
 
     /**

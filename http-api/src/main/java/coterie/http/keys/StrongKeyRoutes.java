@@ -7,14 +7,18 @@ import coterie.cluster.api.RequestTrace;
 import coterie.cluster.api.StrongKeys;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.StrongRequest;
+import coterie.cluster.api.WriteOptions;
 import coterie.cluster.bucket.Quorum;
 import coterie.cluster.membership.ClusterView;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Grant;
 import coterie.cluster.register.Condition;
 import coterie.cluster.register.FencingToken;
+import coterie.cluster.register.Kept;
 import coterie.cluster.register.Version;
 import coterie.console.UsageReport.Kind;
 import coterie.console.UsageReport.Space;
+import coterie.features.strong.transaction.OnceRecords;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
@@ -30,6 +34,8 @@ import coterie.http.protocol.RequestTarget;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.Use;
 import coterie.ring.Key;
+import coterie.storage.update.Change;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import io.vertx.core.http.HttpHeaders;
@@ -46,6 +52,7 @@ public final class StrongKeyRoutes {
     private final ListRoute listRoute;
     private final RequestMeter meter;
     private final StrongKeyAdmission admission;
+    private final OnceAccess once;
     private final Watches watches;
     private final WatchReads<StrongOutcome> watchReads = new WatchReads<>();
     private final ContentReader contentReader;
@@ -56,8 +63,10 @@ public final class StrongKeyRoutes {
             ListRoute listRoute,
             RequestMeter meter,
             StrongKeyAdmission admission,
+            OnceAccess once,
             Watches watches,
             ContentReader contentReader) {
+        this.once = once;
         this.watches = watches;
         this.keys = keys;
         this.cluster = cluster;
@@ -85,6 +94,11 @@ public final class StrongKeyRoutes {
         if (waitNanos > 0 && fencingToken != null) {
             throw RequestRejectedException.badRequest(
                     "wait cannot be combined with " + StrongKeyHeaders.FENCING_TOKEN);
+        }
+        if (waitNanos == 0 && fencingToken == null && OnceRecords.isRecord(key)) {
+            once.requireRole(exchange, Grant.Role.READ, key);
+        } else if (key.bucket().equals(OnceRecords.BUCKET)) {
+            RequestFilter.requireRole(exchange, Grant.Role.READ, key.bucket());
         }
         if (waitNanos > 0) {
             watch(
@@ -138,6 +152,7 @@ public final class StrongKeyRoutes {
         FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         Expiry expiry = Expiry.of(exchange.headers());
+        Kept kept = expiry.keeps(cluster) ? Kept.EXPIRY : Kept.NOTHING;
         contentReader.read(
                 exchange,
                 (content, body) -> {
@@ -146,7 +161,8 @@ public final class StrongKeyRoutes {
                                     condition,
                                     content.expiringAt(expiry.resolve(cluster, key.bucket())),
                                     requestId,
-                                    expiry.originalText());
+                                    expiry.originalText(),
+                                    kept);
                     submit(
                             exchange,
                             new StrongRequest(
@@ -155,15 +171,66 @@ public final class StrongKeyRoutes {
                 });
     }
 
-    /**
-     * Changes a value's expiry, by a compare-and-set that is retried until the request times out.
-     */
+    /** Changes a value's expiry. */
     public void touch(HttpExchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         Condition condition = StrongKeyHeaders.touchCondition(exchange.headers());
         FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        long expiresAt = Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket());
+        Expiry expiry = Expiry.ofTouch(exchange.headers());
+        long expiresAt = expiry.resolve(cluster, key.bucket());
+        String requestId = StrongKeyHeaders.requestId(exchange.headers());
+        WriteOptions resend =
+                RequestHeaders.timeoutOnly(exchange.headers())
+                        .withAttempt(
+                                RequestHeaders.ATTEMPT,
+                                HeaderValues.singleValue(
+                                        exchange.headers(), RequestHeaders.ATTEMPT))
+                        .write();
+        Attempt attempt = resend.attempt();
+        if (cluster.metadata().supports(ClusterVersion.V0_11)) {
+            StrongRequest.Change change =
+                    new StrongRequest.Change(
+                            condition instanceof Condition.Always
+                                    ? Condition.Unchanged.ANY
+                                    : condition,
+                            new Content("", new byte[0], expiresAt),
+                            requestId == null && attempt != null
+                                    ? Long.toHexString(attempt.id())
+                                    : requestId,
+                            expiry.originalText(),
+                            Kept.CONTENT);
+            Expiry.requireEmptyBodyThenRun(
+                    exchange,
+                    () ->
+                            submit(
+                                    exchange,
+                                    new StrongRequest(
+                                            key,
+                                            change,
+                                            fencingToken,
+                                            timeoutNanos,
+                                            trace(exchange, key)),
+                                    null));
+        } else if (requestId != null) {
+            throw RequestRejectedException.badRequest(
+                    StrongKeyHeaders.REQUEST_ID
+                            + " on PATCH needs cluster version 0.11: finalize the upgrade");
+        } else if (resend.attemptAgeMillis() != WriteOptions.UNKNOWN_AGE) {
+            exchange.sendProblem(
+                    FailureMapper.problem(key, Change.UnsafeResend.UNSAFE_RESEND, false));
+        } else {
+            touchByRewriting(exchange, key, condition, expiresAt);
+        }
+    }
+
+    /**
+     * Members of 0.10 cannot touch a register, so this retries a compare-and-set until the timeout.
+     */
+    private void touchByRewriting(
+            HttpExchange exchange, Key key, Condition condition, long expiresAt) {
+        FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
+        long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         StrongRequest read =
                 new StrongRequest(
                         key,
@@ -213,7 +280,7 @@ public final class StrongKeyRoutes {
     public void list(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
         StrongKeyHeaders.rejectOrdinaryKeyHeaders(exchange.headers());
-        StrongKeyHeaders.rejectFencingToken(exchange.headers());
+
         listRoute.list(
                 exchange,
                 target,
@@ -253,13 +320,25 @@ public final class StrongKeyRoutes {
                                     : 0;
                     exchange.runOnEventLoop(bytes, () -> respond(exchange, request, outcome));
                 };
+        OnceRecords records =
+                request.isRead()
+                                && request.fencingToken() == null
+                                && OnceRecords.isRecord(request.key())
+                        ? once.recordsOf(exchange)
+                        : null;
         admission.admit(
                 exchange,
                 request.timeoutNanos(),
                 body,
                 request.fencingToken(),
                 onOutcome::accept,
-                remainingNanos -> keys.execute(request.withTimeout(remainingNanos), onOutcome));
+                remainingNanos -> {
+                    if (records != null) {
+                        records.read(request.key(), remainingNanos, onOutcome);
+                    } else {
+                        keys.execute(request.withTimeout(remainingNanos), onOutcome);
+                    }
+                });
     }
 
     private void respond(HttpExchange exchange, StrongRequest request, StrongOutcome outcome) {
@@ -282,11 +361,17 @@ public final class StrongKeyRoutes {
                     exchange.header(HttpHeaders.ETAG, StrongKeyHeaders.entityTag(version))
                             .header(StrongKeyHeaders.VERSION, version.toString());
                 }
-                if (request.action() instanceof StrongRequest.Change change) {
+                if (request.action() instanceof StrongRequest.Change change
+                        && change.kept() != Kept.EXPIRY) {
                     Expiry.addResponseHeader(exchange, change.value());
                 }
                 exchange.end(204);
             }
+            case StrongOutcome.ConditionFailed(Version current)
+                    when current == null
+                            && request.action() instanceof StrongRequest.Change change
+                            && change.kept() == Kept.CONTENT ->
+                    respond(exchange, request, StrongOutcome.Absent.ABSENT);
             case StrongOutcome.ConditionFailed failed ->
                     exchange.sendProblem(
                             StrongKeyHeaders.failedCondition(

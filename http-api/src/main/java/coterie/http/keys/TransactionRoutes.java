@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.cluster.api.Failure;
 import coterie.cluster.api.SnapshotOutcome;
-import coterie.cluster.api.StrongKeys;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.TransactionOutcome;
 import coterie.cluster.api.TransactionRequest;
@@ -14,12 +13,12 @@ import coterie.cluster.register.Condition;
 import coterie.cluster.register.FencingToken;
 import coterie.console.UsageReport.Kind;
 import coterie.console.UsageReport.Space;
+import coterie.features.strong.transaction.OnceRecords;
 import coterie.features.strong.transaction.TransactionRecord;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Offload;
-import coterie.http.edge.RequestFilter;
 import coterie.http.keys.body.MultiKeyBody;
 import coterie.http.keys.body.ObjectDocument;
 import coterie.http.protocol.Json;
@@ -43,10 +42,10 @@ import org.jspecify.annotations.Nullable;
  * several strong keys.
  */
 public record TransactionRoutes(
-        StrongKeys keys,
         ClusterView cluster,
         RequestMeter meter,
         StrongKeyAdmission admission,
+        OnceAccess once,
         int maxValueBytes) {
 
     private static final String PREFIX = "/v1/transactions/";
@@ -74,9 +73,8 @@ public record TransactionRoutes(
     private void submit(HttpExchange exchange, TransactionRequest request, BodyReader body) {
         // A key that is only checked needs the write role too, because the transaction
         // blocks other writers of that key.
-        request.parts()
-                .forEach(part ->
-                        RequestFilter.requireRole(exchange, Grant.Role.WRITE, part.key().bucket()));
+        request.parts().forEach(part -> once.requireRole(exchange, Grant.Role.WRITE, part.key()));
+        OnceRecords records = once.recordsOf(exchange);
         exchange.telemetry().setUses(request.parts().stream().map(TransactionRoutes::use).toList());
         Consumer<TransactionOutcome> onOutcome =
                 outcome -> {
@@ -89,7 +87,7 @@ public record TransactionRoutes(
                 body,
                 request.fencingToken(),
                 onOutcome::accept,
-                remainingNanos -> keys.transact(request.withTimeout(remainingNanos), onOutcome));
+                remainingNanos -> records.transact(request.withTimeout(remainingNanos), onOutcome));
     }
 
     private static Use use(TransactionRequest.Part part) {
@@ -165,7 +163,7 @@ public record TransactionRoutes(
 
     public void snapshot(HttpExchange exchange, RequestTarget target) {
         long timeoutNanos = timeoutNanos(exchange, target);
-        StrongKeyHeaders.rejectFencingToken(exchange.headers());
+
         Offload.readAndParse(
                 exchange,
                 TransactionRequest.MAX_DOCUMENT_BYTES,
@@ -177,8 +175,8 @@ public record TransactionRoutes(
     }
 
     private void readSnapshot(HttpExchange exchange, List<Key> requestedKeys, long timeoutNanos) {
-        requestedKeys.forEach(
-                key -> RequestFilter.requireRole(exchange, Grant.Role.READ, key.bucket()));
+        requestedKeys.forEach(key -> once.requireRole(exchange, Grant.Role.READ, key));
+        OnceRecords records = once.recordsOf(exchange);
         exchange.telemetry()
                 .setUses(
                         requestedKeys.stream()
@@ -191,7 +189,7 @@ public record TransactionRoutes(
                 null,
                 null,
                 onOutcome::accept,
-                remainingNanos -> keys.snapshot(requestedKeys, remainingNanos, onOutcome));
+                remainingNanos -> records.snapshot(requestedKeys, remainingNanos, onOutcome));
     }
 
     /** Called on any thread. */

@@ -7,6 +7,7 @@ import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.manual.ManualPage;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,11 +56,14 @@ class UnknownHeadersTest {
 
     /** Clients send their settings with every request. */
     @Test
-    void aRouteAcceptsDocumentedHeadersThatItDoesNotUse() {
+    void aRouteAcceptsDocumentedHeadersThatPromiseNothingThere() {
         String[] documented =
                 ManualPage.named("http-api").rows("## Request headers").stream()
                         .flatMap(row -> ManualPage.codeSpans(row.getFirst()).stream())
                         .filter(name -> name.startsWith("Coterie-"))
+                        .filter(name ->
+                                Stream.of(RequestOption.values())
+                                        .noneMatch(option -> name.contentEquals(option.header())))
                         .map(name -> name + ": 1")
                         .toArray(String[]::new);
 

@@ -14,6 +14,7 @@ import coterie.http.keys.body.ContextTokens.ClientContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Target;
+import coterie.storage.update.Observation;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import java.nio.charset.StandardCharsets;
@@ -35,12 +36,12 @@ class ContextTokenWriteTimeTest {
         for (long millis : new long[] {0, -1, 1_795_255_200_123L, Long.MAX_VALUE}) {
             String token = ContextTokens.encode(KEY, CausalContext.EMPTY, millis);
             assertThat(ContextTokens.decode(KEY, token))
-                    .isEqualTo(new ClientContext(CausalContext.EMPTY, millis));
+                    .isEqualTo(new ClientContext(CausalContext.EMPTY, millis, Observation.NONE));
         }
         String plain = ContextTokens.encode(KEY, CausalContext.EMPTY, null);
         assertThat(plain).startsWith("AQ");
         assertThat(ContextTokens.decode(KEY, plain))
-                .isEqualTo(new ClientContext(CausalContext.EMPTY, null));
+                .isEqualTo(new ClientContext(CausalContext.EMPTY, null, Observation.NONE));
     }
 
     @Test

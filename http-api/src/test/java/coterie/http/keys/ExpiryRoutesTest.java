@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cluster.api.StrongOutcome;
 import coterie.cluster.api.TransactionRequest;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.register.Version;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
@@ -111,8 +112,17 @@ class ExpiryRoutesTest {
         assertProblem(api.request("PATCH", "/v1/kv/b/k", TTL), 409, "siblings");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"/v1/kv/b/k", "/v1/strong/b/k"})
+    void keepIsRejectedBeforeTheUpgradeAndInATouch(String key) {
+        assertProblem(api.request("PATCH", key, "Coterie-TTL: keep"), 400, "changes nothing");
+        api.store.startAt(ClusterVersion.PREVIOUS);
+        assertProblem(api.put(key, "v", "Coterie-TTL: keep"), 400, "finalize the upgrade");
+    }
+
     @Test
-    void aStrongTouchRetriesAfterAConcurrentWriteUnlessItHasACondition() {
+    void aStrongTouchBeforeTheUpgradeRetriesAfterAConcurrentWriteUnlessItHasACondition() {
+        api.store.startAt(ClusterVersion.PREVIOUS);
         String key = "/v1/strong/b/k";
         String first = api.put(key, "v").requiredHeader("ETag");
         strong.nextOutcome =

@@ -135,7 +135,7 @@ class RequestFuzzTest {
                 body -> LockBody.parseAcquire(new LockName("l"), body),
                 "{'owner':'a','ttl':'10s','wait':'1s'}");
         fuzzJson(
-                body -> MapUpdateBody.parse(body, "id", 1_000),
+                body -> MapUpdateBody.parse(body, "id", "", 1_000),
                 "{'increment':{'n':-1},'add':{'s':['a']},'assign':{'r':[1]},'clear':['f']}");
         fuzzJson(LockBody::parseToken, "{'token':17}");
         fuzzJson(body -> MemberPatch.of(Json.parseObject(body)), "{'weight':2,'zone':'a'}");

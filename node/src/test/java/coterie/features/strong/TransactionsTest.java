@@ -135,6 +135,7 @@ class TransactionsTest {
                                                         Condition.Unchanged _,
                                                         _,
                                                         _,
+                                                        _,
                                                         _)))));
         String id = nameNotProposedByN1("t", Transactions::recordKeyOf);
         List<TransactionOutcome> outcomes = begin("n1", id, fencingToken, parts);

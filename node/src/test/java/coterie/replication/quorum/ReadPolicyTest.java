@@ -56,6 +56,6 @@ class ReadPolicyTest {
         ReadPolicy policy =
                 new ReadPolicy(purpose, null, nodes, node -> !node.equals(nodes.get(2)), _ -> true);
 
-        assertThat(policy.decide(round, new ReadReplies(false), 0, waitScope)).isEqualTo(verdict);
+        assertThat(policy.decide(round, new ReadReplies(), 0, waitScope)).isEqualTo(verdict);
     }
 }

@@ -8,7 +8,9 @@ import coterie.cluster.api.WriteOptions;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.environment.Event;
+import coterie.cluster.message.RepairRequest;
 import coterie.cluster.message.WriteRequest;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.node.ShardFixture;
 import coterie.node.testkit.ScriptedCluster;
@@ -17,9 +19,12 @@ import coterie.ring.NodeId;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.update.Change;
+import coterie.storage.update.Observation;
 import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
+import coterie.storage.version.FinishedWrites;
+import coterie.storage.version.Receipt;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
@@ -48,9 +53,6 @@ class ResentWritesTest {
                     .toList();
 
     enum Ignoring {
-        DELETE,
-        TOUCH,
-        OVERWRITE,
         LAST_WRITE_WINS,
         INCREMENT,
         REMOVAL
@@ -88,8 +90,7 @@ class ResentWritesTest {
     }
 
     @Test
-    void resendReplacesEarlierAttemptsAndRejectsLateOnes() {
-        send(request(PUT, 7, 1));
+    void resendRejectsEarlierAttemptsThatArriveLate() {
         send(request(PUT, 8, 1));
 
         WriteOutcome.Written resent = (WriteOutcome.Written) send(request(PUT, 7, 3));
@@ -98,13 +99,110 @@ class ResentWritesTest {
         assertThat(send(request(PUT, 7, 2)))
                 .isEqualTo(new WriteOutcome.Rejected(Change.Cancelled.CANCELLED));
         assertThat(stored().values())
-                .extracting(Sibling::tag)
-                .containsExactlyInAnyOrder(new Attempt(8, 1), new Attempt(7, 3));
+                .extracting(sibling -> String.valueOf(sibling.tag()))
+                .containsExactlyInAnyOrder(
+                        new Attempt(8, 1).toString(), new Attempt(7, 3).toString());
+    }
+
+    @Test
+    void resendFindsAnAttemptThatItsCoordinatorHasMissed() {
+        cluster.isolate(nodes.getFirst());
+        cluster.advanceMillis(3_000);
+        cluster.setMessageFilter((_, message) ->
+                !(message instanceof WriteRequest.DeliverHint
+                        || message instanceof RepairRequest<?>));
+        send(request(PUT, 7, 1));
+        send(request(KeyWrite.Store.DELETE, 8, 1));
+        cluster.reconnect(nodes.getFirst());
+        cluster.advanceMillis(3_000);
+        assertThat(cluster.readLocal(nodes.getFirst(), KEY).siblings().hasNoWrite()).isTrue();
+
+        cluster.node(nodes.getFirst()).ordinaryKeys().put(request(PUT, 7, 2), _ -> {});
+        cluster.advanceMillis(100);
+
+        assertThat(cluster.readLocal(nodes.getFirst(), KEY).siblings()).isEqualTo(stored());
+        assertThat(stored().isAbsent()).isTrue();
+    }
+
+    @Test
+    void resendFailsIfTheKeyMayHaveForgottenItsFirstAttempt() {
+        for (int id = 1; id <= FinishedWrites.MAX_WRITES + 2; id++) {
+            send(request(PUT, id, 1).withOverwrite(true));
+        }
+        Siblings before = stored();
+
+        assertThat(send(aged(request(PUT, 1, 2).withOverwrite(true), 2_000)))
+                .isEqualTo(ResendRules.UNSAFE);
+        assertThat(send(aged(request(PUT, 2, 2).withOverwrite(true), 2_000)))
+                .isInstanceOf(WriteOutcome.Written.class);
+        assertThat(stored()).isEqualTo(before);
+        // This one's context shows that it follows every forgotten write.
+        assertThat(
+                        send(
+                                aged(request(PUT, 99, 2), 2_000)
+                                        .withContext(before.context(), null)
+                                        .withObserved(Observation.of(before))))
+                .isInstanceOf(WriteOutcome.Written.class);
+        cluster.advanceMillis(5_000);
+        assertThat(send(aged(request(PUT, 100, 2).withOverwrite(true), 100)))
+                .isInstanceOf(WriteOutcome.Written.class);
+    }
+
+    @Test
+    void heartbeatsLeaveFewCopiesAndEachCanBeResentAfterADelete() {
+        KeyWrite heartbeat =
+                new KeyWrite.Store(new Content("a/b", new byte[] {1}, Value.MAX_EXPIRY_MILLIS));
+        for (int id = 1; id <= 10; id++) {
+            send(request(heartbeat, id, 1));
+            assertThat(stored().values()).hasSizeBetween(1, 3);
+        }
+        send(request(KeyWrite.Store.DELETE, 11, 1));
+
+        for (int id = 1; id <= 10; id++) {
+            assertThat(send(request(heartbeat, id, 2))).isInstanceOf(WriteOutcome.Written.class);
+        }
+        assertThat(stored().isAbsent()).isTrue();
+    }
+
+    private static PutRequest aged(PutRequest request, long ageMillis) {
+        return request.withOptions(
+                request.options().withAttempt(request.options().attempt(), ageMillis));
+    }
+
+    @Test
+    void clusterOfTheLastReleaseStoresNothingNewAndRejectsAResendThatWouldNeedIt() {
+        ScriptedCluster held = new ScriptedCluster(3, 4, ClusterVersion.PREVIOUS);
+        held.advanceMillis(10_000);
+        List<WriteOutcome> outcomes = new ArrayList<>();
+        for (PutRequest request :
+                List.of(
+                        aged(request(PUT, 7, 2), 1),
+                        request(KeyWrite.Store.DELETE, 8, 1),
+                        aged(request(KeyWrite.Store.DELETE, 8, 2), 1),
+                        request(
+                                new KeyWrite.UpdateMap(
+                                        new MapUpdate(
+                                                        List.of(MapEntry.flag("f")),
+                                                        List.of(),
+                                                        List.of(),
+                                                        1 << 20)
+                                                .withReceipt(new Receipt(1, 1))),
+                                9,
+                                1))) {
+            held.node("n1").ordinaryKeys().put(request, outcomes::add);
+            held.advanceMillis(100);
+        }
+        Siblings stored = held.readLocal("n2", KEY).siblings();
+
+        assertThat(((WriteOutcome.Written) outcomes.getFirst()).observed().isEmpty()).isTrue();
+        assertThat(outcomes.get(2)).isEqualTo(ResendRules.UNSAFE);
+        assertThat(stored.finished().isEmpty()).isTrue();
+        assertThat(stored.values()).extracting(Sibling::tag).containsExactly(new Attempt(9, 1));
     }
 
     @ParameterizedTest
     @EnumSource
-    void otherWritesIgnoreTheAttempt(Ignoring write) {
+    void otherWritesIgnoreTheAttemptUnlessItStatesItsAge(Ignoring write) {
         BucketProperties defaults = BucketProperties.DEFAULT;
         if (write == Ignoring.LAST_WRITE_WINS) {
             cluster.applyMetadata(
@@ -118,35 +216,34 @@ class ResentWritesTest {
                                     BucketProperties.Conflict.LAST_WRITE_WINS),
                             true));
             cluster.advanceMillis(1);
-        } else if (write == Ignoring.TOUCH) {
-            send(request(PUT, 1, 1).withOptions(WriteOptions.DEFAULT));
         }
         KeyWrite action =
                 switch (write) {
-                    case DELETE -> KeyWrite.Store.DELETE;
-                    case TOUCH -> new KeyWrite.Touch(Value.MAX_EXPIRY_MILLIS);
                     case INCREMENT ->
                             adding(List.of(MapEntry.flag("f"), MapEntry.counter("n", "", 1)));
                     case REMOVAL ->
                             new KeyWrite.UpdateMap(
                                     new MapUpdate(List.of(), List.of(), List.of("f"), 1 << 20));
-                    case OVERWRITE, LAST_WRITE_WINS -> PUT;
+                    case LAST_WRITE_WINS -> PUT;
                 };
 
-        assertThat(send(request(action, 7, 2).withOverwrite(write == Ignoring.OVERWRITE)))
-                .isInstanceOf(WriteOutcome.Written.class);
+        assertThat(send(aged(request(action, 7, 2), 1))).isEqualTo(ResendRules.UNSAFE);
+        assertThat(send(request(action, 7, 2))).isInstanceOf(WriteOutcome.Written.class);
 
         assertThat(new Attempt(7, 1).isCancelledIn(stored().context())).isFalse();
         assertThat(stored().values()).extracting(Sibling::tag).containsOnlyNulls();
     }
 
     @Test
-    void fullContextTakesNoNewCancellationButExtendsOneThatItHas() {
+    void fullContextTakesNoNewCancellation() {
         for (int id = 1; id <= 100; id++) {
-            assertThat(send(request(PUT, -id, 2).withContext(stored().context(), null)))
+            assertThat(
+                            send(
+                                    request(PUT, -id, 2)
+                                            .withContext(stored().context(), null)
+                                            .withObserved(Observation.of(stored()))))
                     .isInstanceOf(WriteOutcome.Written.class);
         }
-        send(request(PUT, -1, 3));
 
         long cancellations =
                 stored().context().vector().stream()
@@ -156,7 +253,9 @@ class ResentWritesTest {
         assertThat(cancellations)
                 .isBetween(Attempt.MAX_CONTEXT_ENTRIES - 3L, Attempt.MAX_CONTEXT_ENTRIES - 1L);
         assertThat(cluster.count(Event.CANCELLATION_OMITTED)).isEqualTo(100 - cancellations);
-        assertThat(new Attempt(-1, 2).isCancelledIn(stored().context())).isTrue();
+        assertThat(new Attempt(-1, 1).isCancelledIn(stored().context())).isTrue();
+        assertThat(send(aged(request(PUT, 101, 2), 1).withObserved(Observation.of(stored()))))
+                .isEqualTo(ResendRules.UNSAFE);
     }
 
     @Test

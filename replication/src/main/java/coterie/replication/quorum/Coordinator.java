@@ -217,16 +217,14 @@ public final class Coordinator {
         return outcome ->
                 listener.accept(
                         outcome instanceof ReadOutcome.Read read
-                                ? read.visibleToClient(bucket, shard.expiryCutoffMillis())
+                                ? read.visibleToClient(
+                                        bucket, shard.expiryCutoffMillis(), shard.storesReceipts())
                                 : outcome);
     }
 
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
         WriteOptions options = request.options();
-        if (options.attempt() != null && !acceptsAttempt(request)) {
-            put(request.withOptions(options.withAttempt(null)), listener);
-            return;
-        }
+
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
         int memberCount = listSize(options.kind(), bucket);
         QuorumSpec quorum =
@@ -243,32 +241,30 @@ public final class Coordinator {
                     nanos -> put(request.withTimeout(nanos), listener));
         } else if (checkLease(shard, quorum, listener)
                 && shard.requestLimiter().admitOrReject(listener)) {
-            Consumer<WriteOutcome> trackedListener =
-                    shard.requestLimiter().releaseOnCompletion(listener);
             observer.onWrite(request, quorum, bucket, memberCount);
-            QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), options.n());
-            if (ReadBeforeWrite.isNeeded(request, quorum, bucket)) {
-                new ReadBeforeWrite(this, request, quorum, rules, trackedListener).start();
-            } else {
-                // No read is needed. If the client has sent a context, that says exactly which
-                // values the write replaces, so the overwrite option is dropped.
-                put(
-                        options.overwrites() ? request.withOverwrite(false) : request,
-                        rules.forWrite(quorum),
-                        trackedListener);
-            }
+            start(request, quorum, bucket, shard.requestLimiter().releaseOnCompletion(listener));
         }
     }
 
-    /**
-     * Whether a resend of this write can cancel its earlier attempts. That is impossible for a
-     * write that replaces whatever it finds, because the replaced values cannot be restored.
-     */
-    private boolean acceptsAttempt(PutRequest request) {
-        BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
-        return request.action().canBeCancelled()
-                && bucket.conflict() == BucketProperties.Conflict.SIBLINGS
-                && !ReadBeforeWrite.replacesAll(request, bucket);
+    private void start(
+            PutRequest received,
+            QuorumSpec quorum,
+            BucketProperties bucket,
+            Consumer<WriteOutcome> listener) {
+        PutRequest request = ResendRules.prepare(received, bucket, shard.storesReceipts());
+        QuorumRules rules = QuorumRules.of(shard, bucket, quorum.kind(), received.options().n());
+        if (request == null) {
+            listener.accept(ResendRules.UNSAFE);
+        } else if (ReadBeforeWrite.isNeeded(request, quorum, bucket)) {
+            new ReadBeforeWrite(this, request, quorum, rules, listener).start();
+        } else {
+            // No read is needed. If the client has sent a context, that says exactly which values
+            // the write replaces, so the overwrite option is dropped.
+            put(
+                    request.options().overwrites() ? request.withOverwrite(false) : request,
+                    rules.forWrite(quorum),
+                    listener);
+        }
     }
 
     /** Executes a write that has been admitted, and needs no further read on this node. */

@@ -12,18 +12,24 @@ import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.bucket.ReplicaCount;
 import coterie.cluster.shard.ShardContext;
 import coterie.storage.update.Change;
+import coterie.storage.update.EarlierAttempt;
+import coterie.storage.update.Observation;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
+import coterie.storage.version.KeptExpiry;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A write that depends on the key's current values: a touch, or a delete, overwrite or session
- * write without a context. It reads them first, because its coordinator may have missed earlier
- * writes.
+ * A write that depends on the key's current values: a touch, a write that keeps an expiry which its
+ * context does not tell, or a delete, overwrite or session write without a context. It reads them
+ * first, because its coordinator may have missed earlier writes.
  */
 final class ReadBeforeWrite {
 
@@ -62,6 +68,8 @@ final class ReadBeforeWrite {
                 quorum.kind() == Quorum.Kind.SESSION && request.action() instanceof KeyWrite.Store;
         return request.action() instanceof KeyWrite.Touch
                 || replacesAll(request, bucket)
+                || (request.options().keepsExpiry()
+                        && request.options().observed().expiry() == null)
                 || (isSessionPut && (request.context() == null || isLastWriteWins(bucket)));
     }
 
@@ -78,7 +86,7 @@ final class ReadBeforeWrite {
     }
 
     void start() {
-        long timeoutNanos = request.timeoutNanos();
+        long timeoutNanos = remainingNanos();
         ReplicaCount r = request.options().r();
         if (request.action() instanceof KeyWrite.Touch(long expiresAtMillis)) {
             coordinator.read(
@@ -123,16 +131,29 @@ final class ReadBeforeWrite {
      */
     private void supersede(ReadOutcome.Read read) {
         Siblings siblings = read.siblings();
-        Sibling latest = siblings.lastWritten();
-        if (siblings.context().isEmpty()
-                || !(request.options().overwrites()
-                        || isLastWriteWins(bucket)
-                        || siblings.isAbsent())) {
-            write(request, read, listener);
+        Siblings visible = siblings.visibleAt(shard.expiryCutoffMillis(), isLastWriteWins(bucket));
+        Attempt attempt = request.options().attempt();
+        // A write that can be cancelled replaces exactly what was read.
+        boolean isExact = attempt != null && attempt.overwrites();
+        if (!isExact
+                && (siblings.context().isEmpty()
+                        || !(request.options().overwrites()
+                                || isLastWriteWins(bucket)
+                                || siblings.isAbsent()))) {
+            Observation observed = request.options().observed();
+            write(
+                    request.options().keepsExpiry() && observed.expiry() == null
+                            ? request.withObserved(
+                                    observed.withExpiry(KeptExpiry.longestOf(visible)))
+                            : request,
+                    read,
+                    listener);
         } else if (!request.action().isDelete()
-                && siblings.withoutExpiredEntries(shard.expiryCutoffMillis()).hasMapEntries()) {
+                && visible.hasMapEntries()
+                && (attempt == null || !attempt.isResend())) {
             listener.accept(new WriteOutcome.Rejected(Change.WrongType.WRONG_TYPE));
         } else {
+            Sibling latest = siblings.lastWritten();
             CausalContext context =
                     siblings.context()
                             .join(
@@ -142,35 +163,94 @@ final class ReadBeforeWrite {
                     Math.max(
                             latest == null ? 0 : latest.writtenAtMillis(),
                             Objects.requireNonNullElse(request.latestWriteMillis(), 0L));
+            PutRequest replacing =
+                    request.withContext(context, isLastWriteWins(bucket) ? latestMillis : null);
+            if (shard.storesReceipts() && (isExact || request.options().keepsExpiry())) {
+                replacing = replacing.withObserved(Observation.withinWrite(visible));
+            }
             write(
-                    request.withContext(context, isLastWriteWins(bucket) ? latestMillis : null),
+                    isExact ? replacing.withOverwrite(false) : replacing,
                     read,
-                    listener);
+                    this::readAgainAfterFold);
+        }
+    }
+
+    /**
+     * A fold of counters has come between the read and a delete, which has then changed nothing.
+     */
+    private void readAgainAfterFold(WriteOutcome outcome) {
+        if (outcome instanceof WriteOutcome.Rejected(Change.CounterChanged _)
+                && remainingNanos() > 0) {
+            start();
+        } else {
+            listener.accept(outcome);
         }
     }
 
     private void touch(ReadOutcome.Read read, long expiresAtMillis) {
+        Siblings found = read.siblings();
+        Attempt attempt = request.options().attempt();
+        EarlierAttempt earlier =
+                attempt == null ? EarlierAttempt.NONE : EarlierAttempt.of(attempt, found);
+        boolean isResend = attempt != null && attempt.isResend();
         long nowMillis = shard.expiryCutoffMillis();
-        ReadOutcome.Read visible = read.visibleToClient(bucket, nowMillis);
-        Siblings touched =
-                read.siblings().touched(expiresAtMillis, nowMillis, isLastWriteWins(bucket));
+        ReadOutcome.Read visible = read.visibleToClient(bucket, nowMillis, shard.storesReceipts());
+        Siblings touched = found.touched(expiresAtMillis, nowMillis, isLastWriteWins(bucket));
         // A single value that cannot be touched in place is written again.
         Content content = visible.siblings().onlyContent(expiresAtMillis);
-        KeyWrite action =
-                touched != null
-                        ? toWrite(touched)
-                        : content != null ? new KeyWrite.Store(content) : null;
-        if (action == null) {
+        Consumer<WriteOutcome> withOwnContext =
+                outcome -> listener.accept(withClientsContext(outcome));
+        if (attempt != null && attempt.isCancelledIn(found.context())) {
+            listener.accept(new WriteOutcome.Rejected(Change.Cancelled.CANCELLED));
+        } else if (earlier == EarlierAttempt.OTHER_WRITE) {
+            listener.accept(new WriteOutcome.Rejected(Change.IdInUse.ID_IN_USE));
+        } else if (earlier == EarlierAttempt.APPLIED) {
+            store(toWrite(found), visible, withOwnContext);
+        } else if (isResend && ResendRules.isUnsafe(shard, request.options(), found)) {
+            listener.accept(ResendRules.UNSAFE);
+        } else if (touched != null) {
+            store(
+                    toWrite(finish(touched, attempt)),
+                    visible,
+                    content != null ? listener : withOwnContext);
+        } else if (content != null) {
+            store(new KeyWrite.Store(content), visible, listener);
+        } else if (attempt != null && isResend) {
+            // An earlier attempt that arrives late must not touch the key's next value.
+            WriteOutcome notTouched = new WriteOutcome.NotTouched(visible);
+            store(
+                    toWrite(found.withCancellation(attempt.cancellationFor(found.context()))),
+                    visible,
+                    outcome ->
+                            listener.accept(
+                                    outcome instanceof WriteOutcome.Written
+                                            ? notTouched
+                                            : outcome));
+        } else {
             listener.accept(new WriteOutcome.NotTouched(visible));
-            return;
         }
+    }
+
+    /** Records that the touch has taken effect, and cancels its earlier attempts. */
+    private Siblings finish(Siblings touched, @Nullable Attempt attempt) {
+        return attempt == null
+                ? touched
+                : touched.withCancellation(attempt.cancellationFor(touched.context()))
+                        .withFinished(
+                                touched.finished()
+                                        .plus(
+                                                List.of(attempt.fingerprint()),
+                                                ResendRules.nowMillis(shard)));
+    }
+
+    private void store(KeyWrite action, ReadOutcome.Read read, Consumer<WriteOutcome> onOutcome) {
         write(
                 request.withAction(action)
-                        .withContext(read.siblings().context(), visible.latestWriteMillis()),
+                        .withOptions(
+                                request.options().withAttempt(null).withObserved(Observation.NONE))
+                        .withContext(read.siblings().context(), read.latestWriteMillis()),
                 read,
-                content != null
-                        ? listener
-                        : outcome -> listener.accept(withClientsContext(outcome)));
+                onOutcome);
     }
 
     private KeyWrite toWrite(Siblings touched) {
@@ -191,7 +271,8 @@ final class ReadBeforeWrite {
                         written.receipt(),
                         written.latestWriteMillis(),
                         written.siblingCount(),
-                        written.partialRead())
+                        written.partialRead(),
+                        request.options().observed())
                 : outcome;
     }
 
@@ -202,8 +283,12 @@ final class ReadBeforeWrite {
     private void write(PutRequest write, ReadOutcome.Read read, Consumer<WriteOutcome> onOutcome) {
         PartialRead partialRead = read.partialRead();
         coordinator.put(
-                write.withTimeout(Math.max(0, deadline - shard.environment().nanos())),
+                write.withTimeout(remainingNanos()),
                 rules.forWrite(quorum),
                 outcome -> onOutcome.accept(outcome.after(partialRead)));
+    }
+
+    private long remainingNanos() {
+        return Math.max(0, deadline - shard.environment().nanos());
     }
 }

@@ -21,9 +21,11 @@ import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.version.DivergedException;
+import coterie.storage.version.EntrySelection;
 import coterie.storage.version.Siblings;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates a read. It queries the nodes that its {@link ReadPolicy} selects, and returns the
@@ -54,6 +56,9 @@ public final class ReadOperation extends Operation<ReadOutcome>
 
     /** The members that have missed a ring change, if the read's N reaches their records. */
     private final List<NodeId> membersBehind;
+
+    /** The only siblings that the caller needs, or null for all. */
+    private @Nullable EntrySelection selection;
 
     private int hedges;
     private boolean hasWaitedForContext;
@@ -88,7 +93,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
         this.membersBehind =
                 shard.placement().membersBehind(request.key(), quorum.maxReplicaCount());
         this.purpose = purpose;
-        this.replies = new ReadReplies(purpose == ReadPurpose.REPLACE_MARKERS);
+        this.replies = new ReadReplies();
         this.policy =
                 new ReadPolicy(
                         purpose,
@@ -110,6 +115,12 @@ public final class ReadOperation extends Operation<ReadOutcome>
                 .toList();
     }
 
+    /** Limits the replies to some siblings. The purpose must neither write back nor repair. */
+    ReadOperation selecting(@Nullable EntrySelection entries) {
+        selection = entries;
+        return this;
+    }
+
     public void start() {
         if (!membersBehind.isEmpty()
                 && !quorum.isSloppy()
@@ -121,7 +132,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
                                     .formatted(membersBehind, quorum.maxReplicaCount())));
             return;
         }
-        if (!reserveOrShed(shard().recordMemory().expectedBytes(request.key()))) {
+        if (selection == null
+                && !reserveOrShed(shard().recordMemory().expectedBytes(request.key()))) {
             return;
         }
         advance();
@@ -184,10 +196,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
                 Math.min(quorum.maxReplicaCount(), shard().placement().listSize(quorum.kind())),
                 round.quorum().required(),
                 !target.isPrimary(),
-                replies.knownDigest(request.key()),
-                // Peers send only the expiry markers. The local replica returns its whole record,
-                // from which the digest in the other requests is computed.
-                purpose == ReadPurpose.REPLACE_MARKERS && !target.node().equals(shard().self()));
+                selection == null ? replies.knownDigest(request.key()) : null,
+                selection);
     }
 
     private void onLocalReply(PeerReply.ReadReply reply) {
@@ -221,7 +231,9 @@ public final class ReadOperation extends Operation<ReadOutcome>
         }
         if (stage == Stage.GATHERING && replies.isEmpty()) {
             long bytes = reply.record().siblings().heapBytes();
-            shard().recordMemory().onRead(request.key(), bytes);
+            if (selection == null) {
+                shard().recordMemory().onRead(request.key(), bytes);
+            }
             if (!reserveOrShed(bytes)) {
                 return;
             }
@@ -466,7 +478,9 @@ public final class ReadOperation extends Operation<ReadOutcome>
             shard().recordEvent(Event.REPLANNED);
             endWithoutResult();
             GetRequest retry = request.withTimeout(remainingNanos());
-            new ReadOperation(shard(), replica, retry, quorum, purpose, listener()).start();
+            new ReadOperation(shard(), replica, retry, quorum, purpose, listener())
+                    .selecting(selection)
+                    .start();
         }
     }
 }

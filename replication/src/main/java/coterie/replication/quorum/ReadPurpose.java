@@ -23,10 +23,7 @@ public enum ReadPurpose {
     FIND_ALL,
 
     /** Any other write replaces the values that are found, and continues if the read is partial. */
-    REPLACE,
-
-    /** Like {@link #REPLACE}, but the write needs only a map's expiry markers. */
-    REPLACE_MARKERS;
+    REPLACE;
 
     /**
      * Whether the read fails without its quorum, writes back and repairs. Otherwise it returns what

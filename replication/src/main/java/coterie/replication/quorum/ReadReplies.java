@@ -24,18 +24,10 @@ public final class ReadReplies {
     private final List<NodeId> emptyFallbacks = new ArrayList<>(0);
     private final List<NodeId> primariesWithLoss = new ArrayList<>(0);
     private final List<NodeId> undecidedPrimaries = new ArrayList<>(0);
-    private final boolean keepsOnlyMarkers;
+
     private Siblings merged = Siblings.NONE;
     private int replicaCount;
     private @Nullable ReplicatedRecord firstRecord;
-
-    /**
-     * @param keepsOnlyMarkers whether to reduce each reply to its expiry markers, because an older
-     *     node sends its whole record
-     */
-    ReadReplies(boolean keepsOnlyMarkers) {
-        this.keepsOnlyMarkers = keepsOnlyMarkers;
-    }
 
     /**
      * Merges a reply.
@@ -51,9 +43,7 @@ public final class ReadReplies {
         if (reply.isLost()) {
             record = new ReplicatedRecord(Siblings.NONE, 0);
         }
-        Siblings siblings =
-                keepsOnlyMarkers ? record.siblings().onlyExpiryMarkers() : record.siblings();
-        merged = firstRecord == null ? siblings : merged.merge(siblings);
+        merged = firstRecord == null ? record.siblings() : merged.merge(record.siblings());
         firstRecord = firstRecord == null ? record : firstRecord;
         replicaCount = Math.max(replicaCount, record.replicaCount());
         if (from.isPrimary()) {

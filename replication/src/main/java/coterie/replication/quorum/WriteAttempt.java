@@ -17,16 +17,20 @@ import coterie.cluster.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Target;
+import coterie.storage.map.EntrySearch;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.update.Change;
 import coterie.storage.update.CoordinatedWrite;
+import coterie.storage.update.EarlierAttempt;
 import coterie.storage.update.HybridClock;
 import coterie.storage.update.MapWrite;
 import coterie.storage.update.Merge;
 import coterie.storage.update.RemovalPolicy;
 import coterie.storage.update.Update;
+import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.EntrySelection;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
@@ -61,6 +65,9 @@ final class WriteAttempt {
     /** The read that has decided which entries of a map are removed, or null. */
     private ReadOutcome.@Nullable Read removalRead;
 
+    /** Whether the latest read from a majority has reached all the replicas that it needs. */
+    private boolean isReadComplete;
+
     interface Listener {
         /**
          * Called once.
@@ -94,7 +101,7 @@ final class WriteAttempt {
 
     void start() {
         switch (request.action()) {
-            case KeyWrite.Store(Value value) -> put(value);
+            case KeyWrite.Store(Value value) -> unlessRepeated(() -> put(value));
             case KeyWrite.UpdateMap(MapUpdate update) -> unlessLost(() -> updateMap(update));
             case KeyWrite.Restore restore -> restore(restore);
             case KeyWrite.StoreTouched(Siblings siblings) -> touch(siblings);
@@ -140,6 +147,29 @@ final class WriteAttempt {
                                 touch(touched);
                             }
                         });
+    }
+
+    /**
+     * Prepares a resend, which must first merge what a majority has. The update then finds any
+     * earlier attempt that another client can have read, unless the key has forgotten it.
+     */
+    private void unlessRepeated(Runnable write) {
+        Attempt attempt = request.options().attempt();
+        if (attempt == null || !attempt.isResend() || !attempt.hasDigest()) {
+            write.run();
+        } else if (readSiblings == null && self.isPrimary()) {
+            readMajority(ReadPurpose.MERGE, needsMajority(), this::restartWith);
+        } else {
+            Siblings found = Objects.requireNonNullElse(readSiblings, Siblings.NONE);
+            boolean isInDoubt =
+                    (attempt.overwrites() && !isReadComplete)
+                            || ResendRules.isUnsafe(shard, request.options(), found);
+            if (isInDoubt && EarlierAttempt.of(attempt, found) == EarlierAttempt.NONE) {
+                listener.onEnded(ResendRules.UNSAFE);
+            } else {
+                write.run();
+            }
+        }
     }
 
     /**
@@ -211,12 +241,15 @@ final class WriteAttempt {
                 shard.clusterClock().millis(),
                 request.options().overwrites(),
                 request.options().attempt(),
-                removalPolicy());
+                removalPolicy(),
+                request.options().observed(),
+                request.options().keepsExpiry());
     }
 
     /**
      * A removal must know which entries exist. An update with a context or in a session must follow
-     * the client's earlier writes, and a new expiry must follow the earlier ones.
+     * the client's earlier writes, a new expiry or assignment must follow the earlier ones, and a
+     * request id may have been used at another replica.
      */
     private void updateMap(MapUpdate update) {
         boolean isUnread = readSiblings == null;
@@ -227,11 +260,17 @@ final class WriteAttempt {
         } else if (isUnread
                 && (request.context() != null || quorum.kind() == Quorum.Kind.SESSION)) {
             read();
-        } else if (isUnread && update.expiresAtMillis().isPresent()) {
+        } else if (isUnread && update.assigns() && !shard.storesReceipts()) {
+            readMajority(ReadPurpose.MERGE, needsMajority(), this::restartWith);
+        } else if (isUnread
+                && (update.expiresAtMillis().isPresent()
+                        || update.receipt() != null
+                        || update.assigns())) {
             readMajority(
-                    ReadPurpose.REPLACE_MARKERS,
+                    ReadPurpose.REPLACE,
+                    EntrySearch.selectionFor(update),
                     needsMajority(),
-                    markers -> ifStillPrimary(() -> writeMap(update, markers)));
+                    selected -> ifStillPrimary(() -> writeMap(update, selected)));
         } else {
             writeMap(update, Siblings.NONE);
         }
@@ -281,13 +320,14 @@ final class WriteAttempt {
                         });
     }
 
-    private void writeMap(MapUpdate update, Siblings readMarkers) {
+    private void writeMap(MapUpdate update, Siblings readSelection) {
         MapWrite write =
                 new MapWrite(
                         update,
                         Objects.requireNonNullElse(readSiblings, Siblings.NONE),
-                        readMarkers,
+                        readSelection,
                         request.context(),
+                        request.options().observed().counters(),
                         shard.environment().wallMillis(),
                         quorum.maxReplicaCount(),
                         shard.clusterClock().millis(),
@@ -391,19 +431,32 @@ final class WriteAttempt {
      * majority itself. Otherwise it continues with what was found.
      */
     private void readMajority(ReadPurpose purpose, boolean needsMajority, Consumer<Siblings> next) {
+        readMajority(purpose, null, needsMajority, next);
+    }
+
+    private void readMajority(
+            ReadPurpose purpose,
+            @Nullable EntrySelection selection,
+            boolean needsMajority,
+            Consumer<Siblings> next) {
         long timeoutNanos =
                 needsMajority ? remainingNanos() : PeerMonitor.fallbackDelayNanos(remainingNanos());
-        coordinator.read(
-                request.precedingRead(null, quorum, timeoutNanos),
-                rules().forPrecedingRead(quorum, ReplicaCount.Symbolic.QUORUM),
-                purpose,
-                onSuccess(read -> {
-                    if (needsMajority && read.partialRead() == PartialRead.NO_QUORUM) {
-                        listener.onEnded(read.shortfall());
-                    } else {
-                        next.accept(read.siblings());
-                    }
-                }));
+        new ReadOperation(
+                        shard,
+                        coordinator.replica(),
+                        request.precedingRead(null, quorum, timeoutNanos),
+                        rules().forPrecedingRead(quorum, ReplicaCount.Symbolic.QUORUM),
+                        purpose,
+                        onSuccess(read -> {
+                            isReadComplete = !read.isPartial();
+                            if (needsMajority && read.partialRead() == PartialRead.NO_QUORUM) {
+                                listener.onEnded(read.shortfall());
+                            } else {
+                                next.accept(read.siblings());
+                            }
+                        }))
+                .selecting(selection)
+                .start();
     }
 
     private Consumer<ReadOutcome> onSuccess(Consumer<ReadOutcome.Read> next) {

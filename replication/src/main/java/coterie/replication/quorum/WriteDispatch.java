@@ -246,7 +246,7 @@ final class WriteDispatch extends Operation<WriteOutcome>
     @Override
     public void onReply(NodeId from, PeerReply.ForwardReply reply) {
         if (isPrimary
-                && reply.outcome() instanceof WriteOutcome.Written(_, _, Long millis, _, _)
+                && reply.outcome() instanceof WriteOutcome.Written(_, _, Long millis, _, _, _)
                 && millis != null) {
             coordinator.clock().recordIssued(millis);
         }

@@ -16,6 +16,7 @@ import coterie.ring.Target;
 import coterie.storage.row.ReplicatedRecord;
 import coterie.storage.update.Change;
 import coterie.storage.update.CommitStep;
+import coterie.storage.update.Observation;
 import coterie.storage.update.Slot;
 import coterie.storage.update.StoreWriteAsHint;
 import coterie.storage.update.Update;
@@ -195,8 +196,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             return;
         }
         Attempt attempt = request.options().attempt();
+        CausalContext context = store.record().siblings().context();
         if (attempt != null
-                && !attempt.areEarlierCancelledIn(store.record().siblings().context())) {
+                && !attempt.areEarlierCancelledIn(context)
+                && attempt.cancellationFor(context).isEmpty()) {
             shard().recordEvent(Event.CANCELLATION_OMITTED);
         }
         Sibling latestSibling = isLastWriteWins ? store.record().siblings().lastWritten() : null;
@@ -448,7 +451,20 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                 round.receipt(shard().self(), shard().epoch()),
                 latestMillis,
                 siblingCount(),
-                null);
+                null,
+                observed());
+    }
+
+    /** What a read would have seen that returned the response's context. */
+    private Observation observed() {
+        if (responseContext.isEmpty() || !shard().storesReceipts()) {
+            return Observation.NONE;
+        }
+        Siblings siblings = Objects.requireNonNull(payload).record().siblings();
+        return Observation.of(
+                responseContext.covers(siblings.context())
+                        ? siblings
+                        : siblings.without(sibling -> !responseContext.covers(sibling.dot())));
     }
 
     private int siblingCount() {

@@ -94,9 +94,9 @@ public final class Replica {
                 new PeerReply.ReadReply(
                         request.id(),
                         shard.epoch(),
-                        request.onlyMarkers()
+                        request.selection() != null
                                 ? new ReplicatedRecord(
-                                        record.siblings().onlyExpiryMarkers(),
+                                        request.selection().applyTo(record.siblings()),
                                         record.replicaCount())
                                 : record,
                         corruptRecords.checkRecord(key, lookup) && evidence.countsForStrictRead(),

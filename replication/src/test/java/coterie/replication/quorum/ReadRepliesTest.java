@@ -25,7 +25,7 @@ class ReadRepliesTest {
     private static final Siblings OLD = withWrite(Siblings.NONE, 1);
     private static final Siblings NEW = withWrite(OLD, 2);
 
-    private ReadReplies replies = new ReadReplies(false);
+    private final ReadReplies replies = new ReadReplies();
 
     private static Siblings withWrite(Siblings before, long counter) {
         Dot dot = new Dot(new Actor(7, 1), counter);
@@ -60,14 +60,5 @@ class ReadRepliesTest {
         assertThatThrownBy(() -> add(B, forged)).isInstanceOf(DivergedException.class);
         assertThat(replies.merged()).isEqualTo(NEW);
         assertThat(replies.upToDatePrimaries(NEW)).containsExactly(A.node());
-    }
-
-    @Test
-    void wholeLocalRecordAgreesWithTheMarkersOfAPeer() {
-        replies = new ReadReplies(true);
-        add(A, NEW.onlyExpiryMarkers());
-        add(B, NEW);
-
-        assertThat(replies.merged()).isEqualTo(Siblings.of(NEW.context(), List.of()));
     }
 }

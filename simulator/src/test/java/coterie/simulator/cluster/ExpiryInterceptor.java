@@ -208,7 +208,9 @@ final class ExpiryInterceptor implements Interceptor {
                 clusterMillis,
                 write.overwrites(),
                 null,
-                write.removals());
+                write.removals(),
+                write.observed(),
+                write.keepsExpiry());
     }
 
     private Siblings withTtlFromArrival(Siblings siblings) {

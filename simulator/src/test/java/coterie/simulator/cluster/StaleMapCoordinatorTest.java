@@ -16,12 +16,20 @@ import coterie.cluster.message.WriteRequest;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
+import coterie.storage.row.ReplicatedRecord;
+import coterie.storage.update.Change;
+import coterie.storage.update.Merge;
+import coterie.storage.version.Actor;
+import coterie.storage.version.Dot;
 import coterie.storage.version.MapExpiry;
+import coterie.storage.version.Receipt;
+import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -58,6 +66,10 @@ class StaleMapCoordinatorTest {
     }
 
     private void update(int node, MapUpdate update, int w) {
+        assertThat(send(node, update, w)).isInstanceOf(WriteOutcome.Written.class);
+    }
+
+    private Object send(int node, MapUpdate update, int w) {
         PutRequest put =
                 new PutRequest(
                         KEY,
@@ -69,10 +81,8 @@ class StaleMapCoordinatorTest {
                         Quorum.Kind.STRICT,
                         TIMEOUT_NANOS,
                         null);
-        Object outcome =
-                cluster.sendAndAwait(
-                        listener -> cluster.node(node).ordinaryKeys().put(put, listener::accept));
-        assertThat(outcome).isInstanceOf(WriteOutcome.Written.class);
+        return cluster.sendAndAwait(
+                listener -> cluster.node(node).ordinaryKeys().put(put, listener::accept));
     }
 
     private void beginMissingWrites() {
@@ -90,6 +100,48 @@ class StaleMapCoordinatorTest {
                         .visibleAt(cluster.node(0).clusterMillis(), false);
         assertThat(MapExpiry.of(visible.values()).expiresAtMillis()).isEqualTo(expiresAtMillis);
         assertThat(MapView.of(visible).flags()).containsExactlyInAnyOrder(flags);
+    }
+
+    @Test
+    void anAssignmentWinsOverAnEarlierOneWithALaterTimeThatTheCoordinatorMissed() {
+        update(STALE, enabling("a"), 3);
+        beginMissingWrites();
+        // The majority has an assignment from a node whose clock is fast.
+        Siblings stored = cluster.storedSiblings(0);
+        Dot dot = new Dot(new Actor(77, 1), 1);
+        List<Sibling> entries = new ArrayList<>(stored.values());
+        entries.add(new Sibling(dot, later, MapEntry.register("state", "1").toContent()));
+        Merge paid =
+                new Merge(
+                        new ReplicatedRecord(
+                                Siblings.of(stored.context().withAllUpTo(dot), entries), 3),
+                        false);
+        for (int node = 0; node < STALE; node++) {
+            Objects.requireNonNull(cluster.machines.get(node).process())
+                    .shards()
+                    .forEach(shard -> shard.engine().update(KEY, paid, _ -> {}));
+        }
+        cluster.advanceMillis(100);
+        update(
+                STALE,
+                new MapUpdate(
+                        List.of(MapEntry.register("state", "2")), List.of(), List.of(), 1 << 20),
+                2);
+
+        assertThat(
+                        MapView.of(cluster.storedSiblings(0).merge(cluster.storedSiblings(STALE)))
+                                .registers())
+                .containsEntry("state", "2");
+    }
+
+    @Test
+    void aCoordinatorThatMissedAReceiptDetectsAnotherUpdateWithItsId() {
+        update(STALE, enabling("a"), 3);
+        beginMissingWrites();
+        update(0, enabling("b").withReceipt(new Receipt(1, 1)), 2);
+
+        assertThat(send(STALE, enabling("c").withReceipt(new Receipt(1, 2)), 2))
+                .isEqualTo(new WriteOutcome.Rejected(Change.IdInUse.ID_IN_USE));
     }
 
     @Test

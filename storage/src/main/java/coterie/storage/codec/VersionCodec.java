@@ -10,6 +10,7 @@ import coterie.storage.version.CompressedBlock;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.DotList;
+import coterie.storage.version.FinishedWrites;
 import coterie.storage.version.MapPatch;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -45,6 +46,14 @@ public final class VersionCodec {
 
     /** Precedes a sibling's tag, which comes before a touch's revision. */
     private static final int TAGGED = 7;
+
+    /** Like {@link #TAGGED}, for a tag with a digest. */
+    private static final int TAGGED_WITH_DIGEST = 8;
+
+    /** Precedes a sibling's lineage, which comes after its tag. */
+    private static final int WITH_LINEAGE = 9;
+
+    private static final int OVERWRITES = Attempt.DIGEST_MASK + 1;
 
     /** Stands for the bytes of a value that is about to be replaced. */
     private static final byte[] SKIPPED = {};
@@ -247,13 +256,20 @@ public final class VersionCodec {
         return millis;
     }
 
-    /** Writes siblings with their context. */
+    /**
+     * Writes siblings with their context. Finished writes come first, after the bytes 0 and 1, with
+     * which no context begins.
+     */
     public static void encode(Output out, Siblings siblings) {
         if (siblings.sizeBytes() >= MIN_PRESIZED_BYTES) {
             out.ensureCapacity(
                     siblings.values().stream()
                             .mapToInt(sibling -> sibling.value().storedBytes())
                             .sum());
+        }
+        if (!siblings.finished().isEmpty()) {
+            out.u16(1);
+            siblings.finished().encode(out);
         }
         DotList actors = siblings.context().greatestDots();
         encode(out, siblings.context(), actors);
@@ -263,8 +279,12 @@ public final class VersionCodec {
             encodeDot(out, sibling.dot(), actors);
             out.u64(sibling.writtenAtMillis());
             if (sibling.tag() != null) {
-                out.u8(TAGGED);
+                out.u8(sibling.tag().hasDigest() ? TAGGED_WITH_DIGEST : TAGGED);
                 encode(out, sibling.tag());
+            }
+            if (sibling.lineage() != 0) {
+                out.u8(WITH_LINEAGE);
+                out.u64(sibling.lineage());
             }
             if (sibling.isTouched()) {
                 out.u8(TOUCHED);
@@ -281,6 +301,18 @@ public final class VersionCodec {
 
     static Siblings decodeSiblings(Input in, Predicate<Dot> isReplaced) throws MalformedException {
         long[] actors = decodeActors(in);
+        FinishedWrites finished = FinishedWrites.NONE;
+        if (actors.length == 0) {
+            int marker = in.u8();
+            if (marker == 0 && in.u16() == 0) {
+                return Siblings.NONE;
+            }
+            if (marker != 1) {
+                throw new MalformedException("a context has dots, but no actors");
+            }
+            finished = FinishedWrites.decode(in);
+            actors = decodeActors(in);
+        }
         CausalContext context = decodeContext(in, actors);
         int count = in.count(MIN_SIBLING_BYTES);
         Sibling[] values = new Sibling[count];
@@ -299,7 +331,7 @@ public final class VersionCodec {
             values[i] = decodeSibling(dot, in, count == 1 && isReplaced.test(dot));
         }
         try {
-            return Siblings.of(context, List.of(values));
+            return Siblings.of(context, List.of(values)).withFinished(finished);
         } catch (IllegalArgumentException e) {
             throw new MalformedException(String.valueOf(e.getMessage()));
         }
@@ -310,34 +342,51 @@ public final class VersionCodec {
         long writtenAtMillis = in.u64();
         int kind = in.u8();
         Attempt tag = null;
-        if (kind == TAGGED) {
-            tag = decodeAttempt(in);
+        if (kind == TAGGED || kind == TAGGED_WITH_DIGEST) {
+            tag = decodeAttempt(in, kind == TAGGED_WITH_DIGEST);
             kind = in.u8();
         }
+        long lineage = 0;
+        if (kind == WITH_LINEAGE) {
+            lineage = in.u64();
+            kind = in.u8();
+            if (lineage == 0) {
+                throw new MalformedException("a lineage is 0");
+            }
+        }
         if (kind != TOUCHED) {
-            return new Sibling(dot, writtenAtMillis, decodeValue(kind, in, isReplaced), 0, tag);
+            return new Sibling(
+                    dot, writtenAtMillis, decodeValue(kind, in, isReplaced), 0, tag, lineage);
         }
         long revision = in.varint();
         if (revision < 1) {
             throw new MalformedException("a touch's revision must be positive, but is " + revision);
         }
-        return new Sibling(dot, writtenAtMillis, decodeValue(in), revision, tag);
+        return new Sibling(dot, writtenAtMillis, decodeValue(in), revision, tag, lineage);
     }
 
-    /** Writes an attempt. */
+    /** Writes an attempt. The caller must record whether it has a digest. */
     public static void encode(Output out, Attempt attempt) {
         out.u64(attempt.id());
         out.varint(attempt.number());
+        if (attempt.hasDigest()) {
+            out.u32(attempt.digest() | (attempt.overwrites() ? OVERWRITES : 0));
+        }
     }
 
     /** Reads an attempt. */
-    public static Attempt decodeAttempt(Input in) throws MalformedException {
+    public static Attempt decodeAttempt(Input in, boolean hasDigest) throws MalformedException {
         long id = in.u64();
         long number = in.varint();
         if (number < 1 || number > Integer.MAX_VALUE) {
             throw new MalformedException("an attempt's number is out of range: " + number);
         }
-        return new Attempt(id, (int) number);
+        int word = hasDigest ? in.u32() : 0;
+        int digest = word & ~OVERWRITES;
+        if (hasDigest && (digest < 1 || digest > Attempt.DIGEST_MASK)) {
+            throw new MalformedException("an attempt's digest is out of range: " + digest);
+        }
+        return new Attempt(id, (int) number, digest, (word & OVERWRITES) != 0);
     }
 
     /** Writes which siblings of a delta are omitted. */

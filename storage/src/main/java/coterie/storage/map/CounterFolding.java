@@ -47,11 +47,14 @@ public final class CounterFolding {
 
     private static final int MAX_FOLDABLE_PER_MAP = 64;
 
+    /** About 80 receipts. A map with fewer keeps them, because that is cheaper than a fold. */
+    private static final int MAX_UNFOLDED_RECEIPT_BYTES = 1 << 10;
+
     private CounterFolding() {}
 
     /**
-     * Whether the map has too many request ids, totals or idle removals, or expired entries beside
-     * live ones. A map that has expired as a whole is purged instead.
+     * Whether the map has too many request ids, receipts, totals or idle removals, or expired
+     * entries beside live ones. A map that has expired as a whole is purged instead.
      *
      * @param replicaCount the number of the map's replicas in all regions, each of which keeps a
      *     total that cannot be folded
@@ -61,7 +64,8 @@ public final class CounterFolding {
             return !siblings.isAbsent();
         }
         EntryCounts entryCounts = EntryCounts.of(siblings.values());
-        if (hasSurplusRemovals(siblings, entryCounts)) {
+        if (hasSurplusRemovals(siblings, entryCounts)
+                || (hasSurplusReceipts(entryCounts) && !siblings.isAbsent())) {
             return true;
         }
         if (entryCounts.totals() <= MAX_UNFOLDED_TOTALS) {
@@ -98,6 +102,11 @@ public final class CounterFolding {
                 && CounterRemovals.idle(siblings.values()).size() > maxCount;
     }
 
+    private static boolean hasSurplusReceipts(EntryCounts counts) {
+        return counts.receipts() > (counts.entries() == 0 ? 0 : MAX_UNFOLDED_TOTALS)
+                || counts.receiptBytes() > MAX_UNFOLDED_RECEIPT_BYTES;
+    }
+
     /** Whether {@link #isDue} must be evaluated again, which decodes all counters of a map. */
     public static boolean mayChangeDue(Siblings before, Siblings after, int replicaCount) {
         if (MapExpiry.of(before.values()).hasEndedGeneration()
@@ -109,6 +118,7 @@ public final class CounterFolding {
             return mayBeDue(before) || mayBeDue(after);
         }
         if (earlier.counts().removals() != later.counts().removals()
+                || hasSurplusReceipts(earlier.counts()) != hasSurplusReceipts(later.counts())
                 || (earlier.counts().entries() == 0) != (later.counts().entries() == 0)) {
             return true;
         }
@@ -133,12 +143,13 @@ public final class CounterFolding {
     private static boolean mayBeDue(Siblings siblings) {
         return siblings.hasMapEntries()
                 ? siblings.values().size() > MAX_UNFOLDED_TOTALS
+                        || hasSurplusReceipts(EntryCounts.of(siblings.values()))
                 : siblings.hasCounters();
     }
 
     /**
      * The totals that this replica will not increase, and whose requests can no longer be retried.
-     * Sealed expiry markers and removals are listed too.
+     * Sealed expiry markers, removals and old receipts are listed too.
      *
      * @param localActor the replica's actor for the key
      * @param clusterMillis the cluster time, or {@link coterie.storage.version.Value#NO_TIME}
@@ -148,6 +159,7 @@ public final class CounterFolding {
         List<CounterSubtotalVersion> candidates = new ArrayList<>();
         for (Sibling sibling : siblings.values()) {
             if (sibling.value().isCounterRemoval()
+                    || (sibling.value().isReceiptBlock() && !mayBeRetried(sibling, clusterMillis))
                     || (sibling.value().isExpiryMarker() && sibling.value().revision() > 0)) {
                 candidates.add(CounterSubtotalVersion.of(sibling));
             }
@@ -159,13 +171,15 @@ public final class CounterFolding {
                     !hasIds
                             && sibling.value().revision() == 0
                             && sibling.dot().actor().equals(localActor);
-            boolean mayBeRetried =
-                    hasIds && sibling.writtenAtMillis() + RETRY_WINDOW_MILLIS >= clusterMillis;
-            if (!mayGrow && !mayBeRetried) {
+            if (!mayGrow && !(hasIds && mayBeRetried(sibling, clusterMillis))) {
                 candidates.add(CounterSubtotalVersion.of(sibling));
             }
         }
         return candidates;
+    }
+
+    static boolean mayBeRetried(Sibling withIds, long clusterMillis) {
+        return withIds.writtenAtMillis() + RETRY_WINDOW_MILLIS >= clusterMillis;
     }
 
     /**
@@ -184,10 +198,12 @@ public final class CounterFolding {
             CausalContext listedContext) {
         Set<CounterSubtotalVersion> wanted = new HashSet<>(candidates);
         Stream<CounterSubtotalVersion> markers =
-                siblings.values().stream()
-                        .filter(sibling ->
-                                sibling.value().isExpiryMarker()
-                                        || sibling.value().isCounterRemoval())
+                Stream.concat(
+                                MapReceipts.idle(siblings).stream(),
+                                siblings.values().stream()
+                                        .filter(sibling ->
+                                                sibling.value().isExpiryMarker()
+                                                        || sibling.value().isCounterRemoval()))
                         .map(CounterSubtotalVersion::of)
                         .filter(wanted::contains);
         Stream<CounterSubtotalVersion> subtotals =
@@ -228,7 +244,8 @@ public final class CounterFolding {
      * because a new dot would survive a concurrent delete.
      *
      * <p>It also drops the confirmed removals whose share is gone. The share's actor has seen them,
-     * and whatever it wrote before that has arrived.
+     * and whatever it wrote before that has arrived. So it does with the confirmed receipts that
+     * hide nothing.
      */
     public static Siblings fold(Siblings siblings, List<CounterSubtotalVersion> confirmed) {
         Set<CounterSubtotalVersion> wanted = new HashSet<>(confirmed);
@@ -244,7 +261,9 @@ public final class CounterFolding {
                         CountedIds counted = new CountedIds(totals);
                         BigInteger _ = counted.count(staying);
                         Sibling folded = folded(field, parts, counted.count(parts));
-                        values.put(folded.dot(), folded);
+                        if (!parts.stream().allMatch(Subtotal::isEmpty)) {
+                            values.put(folded.dot(), folded);
+                        }
                     }
                 });
         for (Sibling removal : CounterRemovals.idle(List.copyOf(values.values()))) {
@@ -252,7 +271,12 @@ public final class CounterFolding {
                 values.remove(removal.dot());
             }
         }
-        return Siblings.of(siblings.context(), List.copyOf(values.values()));
+        for (Sibling block : MapReceipts.idle(siblings)) {
+            if (wanted.contains(CounterSubtotalVersion.of(block))) {
+                values.remove(block.dot());
+            }
+        }
+        return siblings.with(siblings.context(), List.copyOf(values.values()));
     }
 
     /**

@@ -37,6 +37,10 @@ record CounterRemoval(Share share, long seenCounter, BigInteger seen) {
                         : BigInteger.valueOf(Objects.requireNonNull(removed.ids()).size()));
     }
 
+    boolean isIncludedIn(CounterRemoval other) {
+        return share.equals(other.share) && seenCounter <= other.seenCounter;
+    }
+
     /** The revision is 0 while the removal waits for the map's expiry, and 1 once it applies. */
     static boolean awaitsExpiry(Sibling sibling) {
         return sibling.value().revision() == 0;

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * The rules for {@link CounterRemoval}s, which make a counter the sum of the increments that no
@@ -43,15 +44,36 @@ public final class CounterRemovals {
 
     private CounterRemovals() {}
 
-    /**
-     * Whether a subtotal may include an increment that this context has seen. A context has no
-     * totals, so a removal takes such a subtotal whole. A folded total has lost the dots of its
-     * parts.
-     */
-    public static boolean mayIncludeSeen(Sibling sibling, CausalContext seen) {
-        return sibling.value().isCounterTotal()
-                && (seen.covers(EntryLayout.originOf(sibling))
-                        || (sibling.value().revision() > 0 && !seen.isEmpty()));
+    /** What a write removes from a map's counters. */
+    public static final class Plan {
+
+        private final List<Sibling> whole = new ArrayList<>(0);
+        private final List<Sibling> expired = new ArrayList<>(0);
+        private final List<CounterRemoval> parts = new ArrayList<>(0);
+        private final List<Subtotal> seenOfParts = new ArrayList<>(0);
+
+        /** The subtotals that the write must supersede. */
+        public List<Sibling> whole() {
+            return whole;
+        }
+
+        public boolean isEmpty() {
+            return whole.isEmpty() && expired.isEmpty() && parts.isEmpty();
+        }
+
+        /** Adds a subtotal that the write drops with its generation. */
+        public void addExpired(Sibling total) {
+            expired.add(total);
+        }
+
+        void removeWhole(Sibling total) {
+            whole.add(total);
+        }
+
+        void removePart(Subtotal share, CounterRemoval removal) {
+            parts.add(removal);
+            seenOfParts.add(share.seenBy(removal));
+        }
     }
 
     /**
@@ -59,21 +81,45 @@ public final class CounterRemovals {
      *
      * @param nextCounter issues the actor's dots
      */
-    public record Writer(Actor actor, LongSupplier nextCounter, long writtenAtMillis) {}
+    public record Writer(Actor actor, LongSupplier nextCounter, long writtenAtMillis) {
+
+        Dot nextDot() {
+            return new Dot(actor, nextCounter.getAsLong());
+        }
+    }
 
     /**
      * Completes a write that has superseded siblings by their dots. It restores the earlier
-     * removals, whose shares may still arrive, and records the shares that the write has removed.
-     *
-     * @param removed the subtotals that the write has removed rather than extended, or none if the
-     *     cluster cannot read removals yet
+     * removals, whose shares may still arrive, and records the shares and the request ids that the
+     * write has removed.
      */
-    public static Siblings record(
-            Siblings before, Siblings after, List<Sibling> removed, Writer writer) {
+    public static Siblings record(Siblings before, Siblings after, Plan plan, Writer writer) {
         List<Sibling> values = new ArrayList<>(after.values());
         values.removeIf(sibling -> sibling.value().isCounterRemoval());
         values.addAll(allIn(before));
-        return add(after.context(), values, latestOf(removed), false, writer);
+        CausalContext context = after.context();
+        // A map has receipts only if every member can read them, and removed ids too.
+        if (EntryCounts.of(after.values()).receipts() > 0) {
+            List<Subtotal> removed = new ArrayList<>(plan.seenOfParts);
+            plan.whole.forEach(total -> removed.add(Subtotal.of(total)));
+            for (MapReceipts.RemovedIds block : MapReceipts.blocksFor(removed)) {
+                Dot dot = writer.nextDot();
+                values.add(new Sibling(dot, block.writtenAtMillis(), block.content()));
+                context = context.withAllUpTo(dot);
+            }
+        }
+        for (CounterRemoval part : plan.parts) {
+            // The share stays, so its earlier removals are not idle. A collector would otherwise
+            // leave one each time that it clears a busy counter.
+            values.removeIf(sibling ->
+                    sibling.value().isCounterRemoval()
+                            && CounterRemoval.decode(sibling).isIncludedIn(part));
+            Dot dot = writer.nextDot();
+            values.add(new Sibling(dot, writer.writtenAtMillis, part.toContent(false)));
+            context = context.withAllUpTo(dot);
+        }
+        List<Sibling> gone = Stream.concat(plan.whole.stream(), plan.expired.stream()).toList();
+        return add(context, values, latestOf(gone), false, writer).withFinished(after.finished());
     }
 
     /**
@@ -98,7 +144,8 @@ public final class CounterRemovals {
             }
         }
         values.removeIf(sibling -> outdated.contains(sibling.dot()));
-        return add(siblings.context(), values, latest, true, writer);
+        return add(siblings.context(), values, latest, true, writer)
+                .withFinished(siblings.finished());
     }
 
     private static Map<Series, CounterRemoval> latestOf(List<Sibling> siblings) {
@@ -141,7 +188,7 @@ public final class CounterRemovals {
         values.removeIf(sibling -> dropped.contains(sibling.dot()));
         Dot dot = null;
         for (CounterRemoval removal : added.values()) {
-            dot = new Dot(writer.actor, writer.nextCounter.getAsLong());
+            dot = writer.nextDot();
             values.add(new Sibling(dot, writer.writtenAtMillis, removal.toContent(awaitExpiry)));
         }
         return Siblings.of(dot == null ? context : context.withAllUpTo(dot), values);

@@ -2,6 +2,7 @@ package coterie.storage.map;
 
 import coterie.storage.version.Content;
 import coterie.storage.version.EntryLayout;
+import coterie.storage.version.EntrySelection;
 import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -37,6 +38,24 @@ public final class EntrySearch {
                                 .map(EntryLayout::fieldPart));
         return packed.select(
                 hash -> byIdentity.contains(hash) || byField.contains(EntryLayout.fieldPart(hash)));
+    }
+
+    static List<Sibling> receiptBlocksIn(Siblings siblings) {
+        return siblings.values() instanceof PackedEntries packed
+                ? packed.receiptBlocks()
+                : siblings.values().stream()
+                        .filter(sibling -> sibling.value().isReceiptBlock())
+                        .toList();
+    }
+
+    /** What the update must know from the other replicas, unless it reads the whole map. */
+    public static EntrySelection selectionFor(MapUpdate update) {
+        return new EntrySelection(
+                update.added().stream()
+                        .filter(entry -> entry.kind() == MapEntry.Kind.REGISTER)
+                        .map(entry -> hashOf(MapEntry.register(entry.field(), "").toContent()))
+                        .toList(),
+                update.receipt());
     }
 
     /** The siblings with the same identity as one of these, and possibly some others. */

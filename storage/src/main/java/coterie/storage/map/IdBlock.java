@@ -12,11 +12,16 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A map entry that holds several increments of one counter, each with a hash of its request id.
- * Like a running total, it is extended only by its actor, under a new dot.
+ * Like a running total, it is extended only by its actor, under a new dot. {@link MapReceipts} have
+ * the same layout, with the kind 7 and amounts of 0.
  *
  * <pre>
  * varint  revision, 0
@@ -33,6 +38,12 @@ public final class IdBlock {
      * bounds the size of that message.
      */
     static final int MAX_IDS = 64;
+
+    /**
+     * An actor starts a new block if its latest one was written longer ago than this. A block thus
+     * stops changing long before it can be listed for folding.
+     */
+    private static final long MAX_OPEN_MILLIS = CounterFolding.RETRY_WINDOW_MILLIS / 2;
 
     private static final int HASH_BYTES = Long.BYTES + Integer.BYTES;
 
@@ -68,9 +79,21 @@ public final class IdBlock {
     }
 
     public static IdBlock empty(String field) {
+        return empty(EntryLayout.ID_BLOCK, field);
+    }
+
+    static IdBlock emptyForReceipts(String field) {
+        return empty(EntryLayout.RECEIPTS, field);
+    }
+
+    static IdBlock ofReceipts(Sibling sibling) {
+        return new IdBlock(((Content) sibling.value()).bytes());
+    }
+
+    private static IdBlock empty(int kind, String field) {
         Output out = new Output(field.length());
         out.varint(0);
-        out.u8(EntryLayout.ID_BLOCK);
+        out.u8(kind);
         out.text(field);
         out.u8(0);
         return new IdBlock(out.toBytes());
@@ -97,32 +120,47 @@ public final class IdBlock {
         return new IdBlock(out.toBytes());
     }
 
-    /** The block of the increments that follow the first ones. */
-    IdBlock withoutFirst(int count) {
+    /** The block of the increments whose indexes pass the test. */
+    IdBlock filter(IntPredicate isKept) {
+        if (IntStream.range(0, size).allMatch(isKept)) {
+            return this;
+        }
         long[] amounts = new long[size];
         readAmounts(amounts);
         IdBlock rest = empty(field);
-        for (int i = count; i < size; i++) {
-            rest = rest.plus(new IdHash(hashHigh(i), hashLow(i)), amounts[i]);
+        for (int i = 0; i < size; i++) {
+            rest = isKept.test(i) ? rest.plus(id(i), amounts[i]) : rest;
         }
         return rest;
     }
 
-    public boolean contains(IdHash id) {
+    IdHash id(int index) {
+        return new IdHash(hashHigh(index), hashLow(index));
+    }
+
+    List<IdHash> ids() {
+        return IntStream.range(0, size).mapToObj(this::id).toList();
+    }
+
+    /** The amount of the increment with this id, if the block has it. */
+    public OptionalLong amountOf(IdHash id) {
         for (int i = 0; i < size; i++) {
             if (hashHigh(i) == id.high() && hashLow(i) == id.low()) {
-                return true;
+                long[] amounts = new long[size];
+                readAmounts(amounts);
+                return OptionalLong.of(amounts[i]);
             }
         }
-        return false;
+        return OptionalLong.empty();
     }
 
     public String field() {
         return field;
     }
 
-    public boolean isFull() {
-        return size >= MAX_IDS;
+    /** Whether its actor may extend the block, which this sibling holds. */
+    public boolean isOpen(Sibling sibling, long nowMillis) {
+        return size < MAX_IDS && Math.abs(nowMillis - sibling.writtenAtMillis()) <= MAX_OPEN_MILLIS;
     }
 
     public Content toContent() {

@@ -32,6 +32,6 @@ public record IdSpace(int maxEntries, long maxBytes) {
     private boolean isNearlyFull(Siblings siblings) {
         EntryCounts counts = EntryCounts.of(siblings.values());
         return 100L * counts.idEntries() / maxEntries >= WARNING_PERCENT
-                || 100 * counts.idBytes() >= WARNING_PERCENT * maxBytes;
+                || 100 * (counts.idBytes() + counts.receiptBytes()) >= WARNING_PERCENT * maxBytes;
     }
 }

@@ -1,8 +1,10 @@
 package coterie.storage.map;
 
+import coterie.storage.version.Receipt;
 import coterie.storage.version.Value;
 import java.util.List;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's atomic update of a map. Its removals apply first.
@@ -14,13 +16,17 @@ import java.util.OptionalLong;
  * @param maxBytes the size beyond which the update must not grow the map
  * @param expiresAtMillis the new expiry of the whole map, {@link Value#NEVER} to remove its expiry,
  *     or empty to keep it
+ * @param expiresOnlyIfNew whether a map that exists keeps its expiry all the same
+ * @param receipt null without a request id, and below cluster version 0.11
  */
 public record MapUpdate(
         List<MapEntry> added,
         List<MapEntry> removed,
         List<String> removedFields,
         int maxBytes,
-        OptionalLong expiresAtMillis) {
+        OptionalLong expiresAtMillis,
+        boolean expiresOnlyIfNew,
+        @Nullable Receipt receipt) {
 
     public static final int MAX_ENTRIES = 10_000;
 
@@ -33,11 +39,45 @@ public record MapUpdate(
             List<MapEntry> removed,
             List<String> removedFields,
             int maxBytes) {
-        this(added, removed, removedFields, maxBytes, OptionalLong.empty());
+        this(added, removed, removedFields, maxBytes, OptionalLong.empty(), false, null);
     }
 
     public MapUpdate expiringAt(long millis) {
-        return new MapUpdate(added, removed, removedFields, maxBytes, OptionalLong.of(millis));
+        return new MapUpdate(
+                added,
+                removed,
+                removedFields,
+                maxBytes,
+                OptionalLong.of(millis),
+                expiresOnlyIfNew,
+                receipt);
+    }
+
+    /** This update with an expiry that applies only to a new map. */
+    public MapUpdate keepingExpiry() {
+        return new MapUpdate(
+                added,
+                removed,
+                removedFields,
+                maxBytes,
+                expiresAtMillis,
+                expiresAtMillis.isPresent(),
+                receipt);
+    }
+
+    public MapUpdate withReceipt(@Nullable Receipt newReceipt) {
+        return new MapUpdate(
+                added,
+                removed,
+                removedFields,
+                maxBytes,
+                expiresAtMillis,
+                expiresOnlyIfNew,
+                newReceipt);
+    }
+
+    public boolean assigns() {
+        return added.stream().anyMatch(entry -> entry.kind() == MapEntry.Kind.REGISTER);
     }
 
     public boolean needsClusterTime() {

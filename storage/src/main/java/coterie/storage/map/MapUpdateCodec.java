@@ -3,6 +3,7 @@ package coterie.storage.map;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.version.Receipt;
 import coterie.storage.version.Value;
 import java.math.BigInteger;
 import java.util.AbstractList;
@@ -21,6 +22,12 @@ public final class MapUpdateCodec {
 
     private static final int MIN_ENTRY_BYTES = 3;
 
+    /** Stands for the expiry of an update that has none, if further fields follow. */
+    private static final long NO_EXPIRY = -1;
+
+    private static final int EXPIRES_ONLY_IF_NEW = 1;
+    private static final int HAS_RECEIPT = 2;
+
     private MapUpdateCodec() {}
 
     /** Returns an equal update that is cheap to hold and to encode. */
@@ -38,7 +45,20 @@ public final class MapUpdateCodec {
         encodeList(out, update.added(), MapUpdateCodec::encodeEntries);
         encodeList(out, update.removed(), MapUpdateCodec::encodeEntries);
         encodeList(out, update.removedFields(), (to, fields) -> fields.forEach(to::text));
-        update.expiresAtMillis().ifPresent(out::u64);
+        Receipt receipt = update.receipt();
+        int flags =
+                (update.expiresOnlyIfNew() ? EXPIRES_ONLY_IF_NEW : 0)
+                        | (receipt == null ? 0 : HAS_RECEIPT);
+        if (flags == 0) {
+            update.expiresAtMillis().ifPresent(out::u64);
+        } else {
+            out.u64(update.expiresAtMillis().orElse(NO_EXPIRY));
+            out.u8(flags);
+        }
+        if (receipt != null) {
+            out.u64(receipt.idHash());
+            out.u32(receipt.digest());
+        }
         return out.toBytes();
     }
 
@@ -79,10 +99,15 @@ public final class MapUpdateCodec {
             return update;
         }
         long millis = in.u64();
-        if (millis < 0 || (millis > Value.MAX_EXPIRY_MILLIS && millis != Value.NEVER)) {
-            throw new MalformedException("expiry time is out of range: " + millis + " ms");
+        int flags = in.remaining() == 0 ? 0 : in.u8();
+        if (millis != NO_EXPIRY || flags == 0) {
+            if (millis < 0 || (millis > Value.MAX_EXPIRY_MILLIS && millis != Value.NEVER)) {
+                throw new MalformedException("expiry time is out of range: " + millis + " ms");
+            }
+            update = update.expiringAt(millis);
         }
-        return update.expiringAt(millis);
+        return ((flags & EXPIRES_ONLY_IF_NEW) == 0 ? update : update.keepingExpiry())
+                .withReceipt((flags & HAS_RECEIPT) == 0 ? null : new Receipt(in.u64(), in.u32()));
     }
 
     /** Checks a list's layout, so that decoding it later cannot fail. */

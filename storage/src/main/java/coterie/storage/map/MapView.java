@@ -32,8 +32,11 @@ public record MapView(
                         new TreeMap<>(ORDER),
                         new TreeSet<>(ORDER));
         Subtotal.byField(siblings)
-                .forEach((field, totals) ->
-                        view.counters.put(field, new CountedIds(totals).count(totals)));
+                .forEach((field, totals) -> {
+                    if (!totals.stream().allMatch(Subtotal::isEmpty)) {
+                        view.counters.put(field, new CountedIds(totals).count(totals));
+                    }
+                });
         Map<String, Long> assignedMillis = new HashMap<>();
         for (Sibling sibling : siblings.values()) {
             MapEntry entry = sibling.value().isCounterTotal() ? null : MapEntry.of(sibling);

@@ -3,10 +3,12 @@ package coterie.storage.map;
 import coterie.storage.version.EntryLayout;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -22,12 +24,15 @@ record Subtotal(Sibling sibling, @Nullable MapEntry entry, @Nullable IdBlock ids
     static Map<String, List<Subtotal>> byField(Siblings siblings) {
         Map<String, List<Subtotal>> byField = new TreeMap<>();
         Map<CounterRemoval.Share, CounterRemoval> removals = CounterRemovals.byShare(siblings);
+        Map<String, Set<IdBlock.IdHash>> removedIds = MapReceipts.removedIds(siblings);
         for (Sibling sibling : siblings.values()) {
             if (sibling.value().isCounterTotal()) {
                 Subtotal total = of(sibling);
                 CounterRemoval removal =
                         removals.isEmpty() || !total.isShare() ? null : removals.get(total.share());
                 total = removal == null ? total : total.without(removal);
+                Set<IdBlock.IdHash> hidden = removedIds.get(total.field());
+                total = hidden == null ? total : total.without(hidden);
                 byField.computeIfAbsent(total.field(), _ -> new ArrayList<>()).add(total);
             }
         }
@@ -58,7 +63,34 @@ record Subtotal(Sibling sibling, @Nullable MapEntry entry, @Nullable IdBlock ids
                 : new Subtotal(
                         sibling,
                         null,
-                        Objects.requireNonNull(ids).withoutFirst(removal.seen().intValueExact()));
+                        Objects.requireNonNull(ids)
+                                .filter(i -> i >= removal.seen().intValueExact()));
+    }
+
+    private Subtotal without(Set<IdBlock.IdHash> removed) {
+        IdBlock all = ids;
+        return all == null
+                ? this
+                : new Subtotal(sibling, entry, all.filter(i -> !removed.contains(all.id(i))));
+    }
+
+    /** The part of this share that a removal has seen, as far as it has request ids. */
+    Subtotal seenBy(CounterRemoval removal) {
+        return new Subtotal(
+                sibling,
+                entry,
+                ids == null ? null : ids.filter(i -> i < removal.seen().intValueExact()));
+    }
+
+    /** Whether an earlier version of this share can have had this total or number of ids. */
+    boolean mayHaveHeld(BigInteger seen) {
+        return ids == null
+                || (seen.signum() > 0 && seen.compareTo(BigInteger.valueOf(ids.size())) < 0);
+    }
+
+    /** Whether all its increments have been removed. */
+    boolean isEmpty() {
+        return ids != null && ids.size() == 0;
     }
 
     /** Whether it is of a kind that its actor extends. */
@@ -74,7 +106,7 @@ record Subtotal(Sibling sibling, @Nullable MapEntry entry, @Nullable IdBlock ids
         return entry == null;
     }
 
-    private String field() {
+    String field() {
         return entry != null ? entry.field() : Objects.requireNonNull(ids).field();
     }
 }

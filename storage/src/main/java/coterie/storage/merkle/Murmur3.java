@@ -42,7 +42,8 @@ final class Murmur3 {
      *
      * <p>A dot is hashed as its actor's incarnation and first counter, and then its own counter. A
      * sibling's dot is followed by 1 for a tombstone, the revision plus 1 for a folded counter
-     * total, and 0 otherwise. A touched sibling adds its revision and its expiry.
+     * total, and 0 otherwise. A touched sibling adds its revision and its expiry. Any finished
+     * writes follow.
      */
     static VersionDigest digest(Key key, Siblings siblings, int replicaCount) {
         if (!(siblings.values() instanceof PackedEntries packed)) {
@@ -52,13 +53,19 @@ final class Murmur3 {
         if (cached != null
                 && cached.replicaCount() == replicaCount
                 && cached.key().equals(key)
-                && cached.context().equals(siblings.context())) {
+                && cached.context().equals(siblings.context())
+                && cached.finished().equals(siblings.finished())) {
             return new VersionDigest(cached.high(), cached.low());
         }
         VersionDigest digest = compute(key, siblings, replicaCount);
         packed.cache(
                 new PackedEntries.CachedDigest(
-                        key, siblings.context(), replicaCount, digest.high(), digest.low()));
+                        key,
+                        siblings.context(),
+                        siblings.finished(),
+                        replicaCount,
+                        digest.high(),
+                        digest.low()));
         return digest;
     }
 
@@ -88,6 +95,9 @@ final class Murmur3 {
                     hash.add(sibling.value().expiresAtMillis());
                 }
             }
+        }
+        if (!siblings.finished().isEmpty()) {
+            siblings.finished().forEachWord(hash::add);
         }
         return hash.finish();
     }

@@ -64,6 +64,27 @@ public sealed interface Change {
         CANCELLED
     }
 
+    /** A different write has used the id. */
+    enum IdInUse implements WriteRejection {
+        ID_IN_USE
+    }
+
+    /**
+     * The write is a resend, and it is not known whether an earlier attempt has taken effect.
+     * Applying it could undo later writes.
+     */
+    enum UnsafeResend implements WriteRejection {
+        UNSAFE_RESEND
+    }
+
+    /**
+     * A counter has changed since the client's read, and the increments that the read has seen
+     * cannot be removed without others.
+     */
+    enum CounterChanged implements WriteRejection {
+        COUNTER_CHANGED
+    }
+
     /**
      * The write would exceed the limit on a key's siblings.
      *

@@ -1,6 +1,7 @@
 package coterie.storage.update;
 
 import coterie.storage.map.CounterRemovals;
+import coterie.storage.map.SeenCounters;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.StoredRecord;
 import coterie.storage.version.Actor;
@@ -9,6 +10,8 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.EntryCounts;
+import coterie.storage.version.ExpiringCopies;
+import coterie.storage.version.FinishedWrites;
 import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -16,6 +19,7 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +42,10 @@ import org.jspecify.annotations.Nullable;
  *     then are dropped, so that they do not fill the key
  * @param overwrites whether the write supersedes all siblings on this replica, as well as its
  *     context
- * @param attempt the client's attempt, or null
+ * @param attempt the client's attempt, or null. It must be null with {@code lastWriteWins} or
+ *     {@code overwrites}, because cancelling such a write would lose what it has replaced
+ * @param observed what the read of the context has seen
+ * @param keepsExpiry whether the value takes the observed expiry, if there is one
  */
 public record CoordinatedWrite(
         @Nullable CausalContext context,
@@ -51,7 +58,9 @@ public record CoordinatedWrite(
         long clusterMillis,
         boolean overwrites,
         @Nullable Attempt attempt,
-        RemovalPolicy removals)
+        RemovalPolicy removals,
+        Observation observed,
+        boolean keepsExpiry)
         implements Update {
 
     /**
@@ -60,6 +69,12 @@ public record CoordinatedWrite(
      * many times without reading, while another client's sibling exists.
      */
     static final int MAX_RESPONSE_SINGLE_DOTS = 256;
+
+    /**
+     * Hidden copies of an expiring value stay until they are this many, if removing them takes a
+     * read.
+     */
+    private static final int MAX_HIDDEN_COPIES = 3;
 
     /** Creates a write with no pruned context entries and no cluster time. */
     public CoordinatedWrite(
@@ -80,7 +95,9 @@ public record CoordinatedWrite(
                 Value.NO_TIME,
                 false,
                 null,
-                RemovalPolicy.LOCAL);
+                RemovalPolicy.LOCAL,
+                Observation.NONE,
+                false);
     }
 
     /** Creates a write for a bucket that keeps siblings. */
@@ -96,59 +113,117 @@ public record CoordinatedWrite(
     @Override
     public Change apply(RecordLookup current, DotSource dotSource) {
         Siblings existing = current.siblings().withoutExpired(clusterMillis);
-        if (value instanceof Content
-                && existing.withoutExpiredEntries(clusterMillis).hasMapEntries()) {
-            return Change.WrongType.WRONG_TYPE;
-        }
         CausalContext superseded = supersededContext(existing);
         if (removals.mayReadFirst() && wouldHideLoss(current)) {
             return Change.VersionMismatch.LOST_RECORD;
-        }
-        if (removals.mayReadFirst() && needsMissedWrites(existing, superseded)) {
-            return Change.VersionMismatch.VERSION_MISMATCH;
         }
         if (attempt != null) {
             CausalContext known = existing.context().join(superseded);
             if (attempt.isCancelledIn(known)) {
                 return Change.Cancelled.CANCELLED;
             }
+            EarlierAttempt earlier = EarlierAttempt.of(attempt, current.siblings());
+            if (earlier != EarlierAttempt.NONE) {
+                return repeat(attempt, earlier, current);
+            }
             CausalContext cancellation = attempt.cancellationFor(known);
             superseded =
                     supersededContext(existing.withCancellation(cancellation)).join(cancellation);
         }
+        if (value instanceof Content
+                && existing.withoutExpiredEntries(clusterMillis).hasMapEntries()) {
+            return Change.WrongType.WRONG_TYPE;
+        }
+        if (removals.mayReadFirst() && needsMissedWrites(existing, supersededContext(existing))) {
+            return Change.VersionMismatch.VERSION_MISMATCH;
+        }
         if (superseded.greatestCounterOf(dotSource.incarnation()) > dotSource.lastCounter()) {
             return new Change.UnissuedDot(dotSource.lastCounter());
         }
-        // The tag lets a resend cancel this attempt. A value that replaces one that the client has
-        // not seen gets no tag, because cancelling it would lose both values.
         Attempt tag = lastWriteWins || overwrites ? null : attempt;
         if (!superseded.covers(existing.context())) {
-            Siblings kept = existing.withoutCopiesHiddenBy(value);
-            if (tag != null && countUnseen(kept, superseded) < countUnseen(existing, superseded)) {
-                tag = null;
+            existing = withoutOtherOverwrites(existing);
+            Siblings kept = ExpiringCopies.withoutHiddenBy(existing, value);
+            long hidden = countUnseen(existing, superseded) - countUnseen(kept, superseded);
+            // If this attempt is late, a resend cancels it, and the copies that it has replaced
+            // would be lost with it. A read from a majority finds the cancellation first. Below
+            // cluster version 0.11, the value gets no tag instead.
+            if (tag == null || hidden == 0 || !tag.hasDigest() || !removals.mayReadFirst()) {
+                existing = kept;
+                tag = hidden > 0 && tag != null && !tag.hasDigest() ? null : tag;
+            } else if (hidden >= MAX_HIDDEN_COPIES || checkLimits(existing, superseded) != null) {
+                return Change.VersionMismatch.VERSION_MISMATCH;
             }
-            existing = kept;
         }
         Change.@Nullable WriteRejection rejection = checkLimits(existing, superseded);
-        if (rejection != null) {
-            return rejection;
+        return rejection != null ? rejection : store(current, existing, superseded, tag, dotSource);
+    }
+
+    private static long countUnseen(Siblings siblings, CausalContext seen) {
+        return siblings.values().stream().filter(sibling -> !sibling.isCoveredBy(seen)).count();
+    }
+
+    /**
+     * Changes nothing, because another attempt of this write has taken effect. The record is still
+     * replicated, since that attempt may not have reached W replicas.
+     */
+    private Change repeat(Attempt own, EarlierAttempt earlier, RecordLookup current) {
+        if (earlier == EarlierAttempt.OTHER_WRITE) {
+            return Change.IdInUse.ID_IN_USE;
+        }
+        if (removals.mayReadFirst()
+                || !(current instanceof RecordLookup.Found(StoredRecord record))) {
+            return Change.VersionMismatch.VERSION_MISMATCH; // the values may have been skipped
+        }
+        // The context of an overwrite is from a read that may have followed the earlier attempt.
+        CausalContext seen = context == null || own.overwrites() ? CausalContext.EMPTY : context;
+        Siblings siblings = record.siblings();
+        Sibling stored = EarlierAttempt.valueOf(own, siblings);
+        if (stored != null) {
+            seen =
+                    isOnlySibling(siblings)
+                            ? siblings.context()
+                            : boundedClientContext(seen, stored.dot());
+        }
+        return new Change.Store(record, seen);
+    }
+
+    /**
+     * Lets an overwrite replace concurrent ones, which would otherwise become siblings. A resend
+     * cannot cancel this attempt at the cost of a later overwrite, because the read of that one has
+     * found the cancellation.
+     */
+    private Siblings withoutOtherOverwrites(Siblings existing) {
+        return attempt != null && attempt.overwrites()
+                ? existing.without(sibling -> sibling.tag() != null && sibling.tag().overwrites())
+                : existing;
+    }
+
+    private Change store(
+            RecordLookup current,
+            Siblings existing,
+            CausalContext superseded,
+            @Nullable Attempt tag,
+            DotSource dotSource) {
+        CounterRemovals.Plan plan =
+                RemovalPolicy.plan(existing, superseded, observed.counters(), nowMillis());
+        if (plan == null && value instanceof Tombstone) {
+            return removals.mayReadFirst()
+                    ? Change.VersionMismatch.VERSION_MISMATCH
+                    : Change.CounterChanged.COUNTER_CHANGED;
         }
         Dot dot = freshDot(current, dotSource);
-        Siblings updated =
-                existing.write(
-                        superseded,
-                        new Sibling(dot, chooseTimestamp(current.siblings()), value, 0, tag));
+        Siblings updated = existing.write(superseded, newSibling(dot, tag, current.siblings()));
         updated =
-                removals.removeCounters(
+                RemovalPolicy.complete(
                         existing,
-                        updated,
+                        updated.withFinished(finishedBy(current.siblings(), updated)),
                         superseded,
+                        plan == null ? new CounterRemovals.Plan() : plan,
                         new CounterRemovals.Writer(
                                 dot.actor(), dotSource::nextCounter, writtenAtMillis));
-        boolean replacedAllSiblings =
-                updated.values().size() - EntryCounts.of(updated.values()).removals() == 1;
         CausalContext clientContext =
-                replacedAllSiblings ? updated.context() : boundedClientContext(superseded, dot);
+                isOnlySibling(updated) ? updated.context() : boundedClientContext(superseded, dot);
         int maxReplicaCount =
                 current instanceof RecordLookup.Found found
                         ? Math.max(replicaCount, found.record().replicaCount())
@@ -158,11 +233,62 @@ public record CoordinatedWrite(
                 clientContext);
     }
 
+    private static boolean isOnlySibling(Siblings siblings) {
+        EntryCounts counts = EntryCounts.of(siblings.values());
+        return siblings.values().size() - counts.removals() - counts.receipts() == 1;
+    }
+
+    private Sibling newSibling(Dot dot, @Nullable Attempt tag, Siblings before) {
+        // A delete is among the finished writes at once. Its tombstone has no digest, or it would
+        // count as a late copy.
+        Attempt stored =
+                tag != null && value instanceof Tombstone
+                        ? new Attempt(tag.id(), tag.number())
+                        : tag;
+        Sibling sibling = new Sibling(dot, chooseTimestamp(before), value, 0, stored);
+        return keepsExpiry && observed.expiry() != null && value instanceof Content
+                ? observed.expiry().applyTo(sibling)
+                : sibling;
+    }
+
+    /** Adds the writes whose values this one replaces, and this one if it is a delete. */
+    private FinishedWrites finishedBy(Siblings before, Siblings after) {
+        List<Long> fingerprints = new ArrayList<>(observed.writes());
+        if (!before.isLargeMap()) {
+            List<Sibling> replaced = new ArrayList<>(before.values());
+            replaced.removeIf(sibling -> hasDot(after, sibling.dot()));
+            fingerprints.addAll(Observation.fingerprintsOf(replaced));
+        }
+        if (attempt != null && attempt.hasDigest()) {
+            fingerprints.removeIf(fingerprint -> fingerprint == attempt.fingerprint());
+            if (value instanceof Tombstone) {
+                fingerprints.add(attempt.fingerprint());
+            }
+        }
+        return fingerprints.isEmpty()
+                ? FinishedWrites.NONE
+                : before.finished()
+                        .plus(fingerprints, Math.max(nowMillis(), observed.finishedMillis() + 1));
+    }
+
+    private static boolean hasDot(Siblings siblings, Dot dot) {
+        for (int i = 0; i < siblings.values().size(); i++) {
+            if (siblings.values().get(i).dot().equals(dot)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private long nowMillis() {
+        return clusterMillis == Value.NO_TIME ? writtenAtMillis : clusterMillis;
+    }
+
     /**
      * Whether this replica may have missed writes that the coordinator must read first. A delete
      * must know the counter totals that it removes, and any write must know the counter removals
-     * that it keeps. A plain value may replace a map that has expired here only if no other replica
-     * has renewed that map.
+     * and receipts that it keeps. A plain value may replace a map that has expired here only if no
+     * other replica has renewed that map.
      */
     private boolean needsMissedWrites(Siblings existing, CausalContext superseded) {
         return (value instanceof Content && existing.hasMapEntries())
@@ -178,14 +304,16 @@ public record CoordinatedWrite(
         return current.isLost()
                 && !lastWriteWins
                 && !overwrites
-                && (context != null || attempt != null);
+                && (attempt == null ? context != null : !attempt.overwrites());
     }
 
     @Override
     public boolean replaces(Dot dot) {
         // A write above the size limit is accepted only if it shrinks the record. That check needs
-        // the size of the old value, so its bytes must not be skipped.
+        // the size of the old value, so its bytes must not be skipped. Nor may they be if a
+        // repeated attempt must keep them.
         return value.sizeBytes() <= limits.maxBytes()
+                && (attempt == null || !attempt.hasDigest() || removals.mayReadFirst())
                 && (lastWriteWins
                         || overwrites
                         || (context != null && context.covers(dot) && !prunedContext.covers(dot)));
@@ -200,10 +328,6 @@ public record CoordinatedWrite(
                     : existing.context().join(clientContext);
         }
         return clientContext != null ? clientContext : defaultContext(existing);
-    }
-
-    private static long countUnseen(Siblings siblings, CausalContext seen) {
-        return siblings.values().stream().filter(sibling -> !sibling.isCoveredBy(seen)).count();
     }
 
     private long chooseTimestamp(Siblings existing) {
@@ -225,7 +349,7 @@ public record CoordinatedWrite(
         int count = 1;
         long bytes = value.sizeBytes();
         for (Sibling sibling : existing.values()) {
-            if (!sibling.isCoveredBy(superseded) && !sibling.value().isCounterRemoval()) {
+            if (!sibling.isCoveredBy(superseded) && !sibling.value().outlivesMap()) {
                 count++;
                 bytes += sibling.value().sizeBytes();
             }
@@ -315,7 +439,7 @@ public record CoordinatedWrite(
             }
             for (Sibling sibling : existing.visibleAt(clusterMillis, false).values()) {
                 if (!sibling.isTombstone()
-                        && !sibling.value().isCounterRemoval()
+                        && !sibling.value().outlivesMap()
                         && !sibling.isCoveredBy(context)) {
                     return new Change.TooManySiblings(values.size());
                 }
@@ -341,10 +465,22 @@ public record CoordinatedWrite(
                                         mapExpiresAtMillis));
             }
             Siblings restored =
-                    removals.removeCounters(
+                    RemovalPolicy.complete(
                             existing,
-                            Siblings.of(superseded.withAllUpTo(dot), added),
+                            existing.with(superseded.withAllUpTo(dot), added)
+                                    .withFinished(
+                                            existing.finished()
+                                                    .plus(
+                                                            Observation.fingerprintsOf(
+                                                                    existing.values()),
+                                                            writtenAtMillis)),
                             superseded,
+                            Objects.requireNonNull(
+                                    RemovalPolicy.plan(
+                                            existing,
+                                            superseded,
+                                            SeenCounters.NONE,
+                                            clusterMillis)),
                             new CounterRemovals.Writer(
                                     dot.actor(), dotSource::nextCounter, writtenAtMillis));
             int maxReplicaCount =

@@ -45,7 +45,7 @@ public record FoldCounters(List<CounterSubtotalVersion> totalsToFold, long clust
             // Removing expired entries needs a new dot. Otherwise replicas would have equal
             // contexts but different entries, which a merge reports as divergence.
             Dot dot = CoordinatedWrite.freshDot(current, dotSource);
-            Siblings freed = Siblings.of(folded.context().withAllUpTo(dot), folded.values());
+            Siblings freed = folded.with(folded.context().withAllUpTo(dot), folded.values());
             return new Change.Store(
                     new StoredRecord(freed, record.replicaCount(), dot.actor(), true),
                     freed.context());

@@ -26,9 +26,15 @@ final class MapLimits {
 
     /**
      * @param mayAddCounter whether an increment with a request id may have created its counter
+     * @param addsReceipt whether the update has stored a receipt
      */
     static Change.@Nullable WriteRejection check(
-            Siblings before, Siblings after, int maxBytes, IdSpace idSpace, boolean mayAddCounter) {
+            Siblings before,
+            Siblings after,
+            int maxBytes,
+            IdSpace idSpace,
+            boolean mayAddCounter,
+            boolean addsReceipt) {
         EntryCounts earlier = EntryCounts.of(before.values());
         EntryCounts later = EntryCounts.of(after.values());
         long maxIdBytes = idSpace.maxBytes();
@@ -36,7 +42,9 @@ final class MapLimits {
         if (later.idEntries() > Math.max(maxIdEntries, earlier.idEntries())) {
             return new Change.TooManySiblings(maxIdEntries);
         }
-        if (later.idBytes() > Math.max(maxIdBytes, earlier.idBytes())) {
+        if ((addsReceipt || later.idBytes() > earlier.idBytes())
+                && later.idBytes() + later.receiptBytes()
+                        > Math.max(maxIdBytes, earlier.idBytes() + earlier.receiptBytes())) {
             return new Change.SiblingsTooLarge(maxIdBytes);
         }
         Size earlierSize = Size.withoutIds(earlier);

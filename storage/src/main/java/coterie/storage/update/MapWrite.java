@@ -2,13 +2,14 @@ package coterie.storage.update;
 
 import static java.util.Objects.requireNonNull;
 
-import coterie.storage.map.CounterFolding;
 import coterie.storage.map.CounterRemovals;
 import coterie.storage.map.EntrySearch;
 import coterie.storage.map.IdBlock;
 import coterie.storage.map.IdSpace;
 import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapReceipts;
 import coterie.storage.map.MapUpdate;
+import coterie.storage.map.SeenCounters;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.StoredRecord;
 import coterie.storage.version.Actor;
@@ -16,21 +17,24 @@ import coterie.storage.version.Attempt;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
+import coterie.storage.version.EntryCopies;
 import coterie.storage.version.EntryCounts;
 import coterie.storage.version.EntryLayout;
+import coterie.storage.version.EntrySelection;
 import coterie.storage.version.MapExpiry;
 import coterie.storage.version.MapPatch;
+import coterie.storage.version.Receipt;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -42,10 +46,11 @@ import org.jspecify.annotations.Nullable;
  * @param readSiblings the result of the read that precedes some updates, or {@link Siblings#NONE}.
  *     The siblings are merged in, because merging only their context would remove every entry that
  *     this replica lacks
- * @param readMarkers the {@linkplain Siblings#onlyExpiryMarkers markers} that a new expiry must
- *     follow, or {@link Siblings#NONE}. If that needs their entries too, the result is a {@link
+ * @param readSelection what a majority has of the update's {@link EntrySelection}, or {@link
+ *     Siblings#NONE}. If the update needs entries that this replica lacks, the result is a {@link
  *     Change.VersionMismatch}
  * @param context the client's context, to which removals are limited, or null
+ * @param seenCounters what the read of that context has seen of the counters
  * @param writtenAtMillis the coordinator's clock
  * @param replicaCount the request's N
  * @param clusterMillis the cluster time, or {@link Value#NO_TIME} unless the update {@linkplain
@@ -54,13 +59,15 @@ import org.jspecify.annotations.Nullable;
  *     early
  * @param maxSingleIds how many ids get entries of their own before {@link IdBlock}s are used.
  *     Blocks are a last resort, because an increment sends its whole block
- * @param attempt the client's attempt, or null. It must be null for an increment
+ * @param attempt the client's attempt, or null. It must be null for an increment, and for an update
+ *     with a receipt
  */
 public record MapWrite(
         MapUpdate update,
         Siblings readSiblings,
-        Siblings readMarkers,
+        Siblings readSelection,
         @Nullable CausalContext context,
+        SeenCounters seenCounters,
         long writtenAtMillis,
         int replicaCount,
         long clusterMillis,
@@ -68,12 +75,6 @@ public record MapWrite(
         int maxSingleIds,
         @Nullable Attempt attempt)
         implements Update {
-
-    /**
-     * An increment starts a new block of request ids if the latest one was written longer ago than
-     * this. A block thus stops changing long before it can be listed for folding.
-     */
-    private static final long MAX_OPEN_BLOCK_MILLIS = CounterFolding.RETRY_WINDOW_MILLIS / 2;
 
     /**
      * An expiry that moves back by at most this much does not count as shortened. Renewals that
@@ -110,11 +111,12 @@ public record MapWrite(
     /** An increment with a request id. */
     private static final class IdIncrement {
         final IdBlock.IdHash id;
-
+        final long amount;
         boolean counterExists;
 
         IdIncrement(MapEntry entry) {
             id = IdBlock.IdHash.of(entry.text());
+            amount = entry.total().longValueExact();
         }
     }
 
@@ -129,7 +131,7 @@ public record MapWrite(
         }
         if (readSiblings
                         .context()
-                        .join(readMarkers.context())
+                        .join(readSelection.context())
                         .greatestCounterOf(dotSource.incarnation())
                 > dotSource.lastCounter()) {
             dotSource.renewIncarnation();
@@ -154,10 +156,17 @@ public record MapWrite(
                 record == null ? replicaCount : Math.max(replicaCount, record.replicaCount());
 
         StoredRecord base = new StoredRecord(existing, maxReplicaCount, actor, current.verified());
+        Receipt earlier =
+                update.receipt() == null ? null : MapReceipts.find(existing, update.receipt());
+        if (earlier != null) {
+            return repeat(base, earlier.equals(update.receipt()));
+        }
         MapExpiry stored = MapExpiry.of(existing.values());
         MapExpiry expiry = stored.at(nowMillis());
-        if (readSiblings.context().isEmpty() && readMarkers.context().isEmpty()) {
-            // No read preceded this update, so keep the entries that have expired here: another
+        if (readSiblings.context().isEmpty()
+                && (readSelection.context().isEmpty() || update.expiresAtMillis().isEmpty())) {
+            // This update has not read the map's expiry, so keep the entries that have expired
+            // here: another
             // replica may have renewed them. If the update is rejected while they are there, make
             // the coordinator read the key, so that its retry can free them.
             Change change = new Edit(base, existing, expiry, activeActor).apply(current, dotSource);
@@ -178,18 +187,38 @@ public record MapWrite(
     }
 
     /**
-     * Whether the coordinator must read the whole map before this replica can set a new expiry,
-     * because the read markers show updates that it has missed. A replica of a large, busy map is
-     * usually a few patches behind. It is spared that read if its new marker takes precedence over
-     * the missed ones anyway.
+     * Changes nothing, because the request id has been used. For the same update, it still returns
+     * the record to be replicated, since the earlier attempt may not have reached W replicas.
+     */
+    private static Change repeat(StoredRecord base, boolean isSameUpdate) {
+        Siblings siblings = base.siblings();
+        return isSameUpdate
+                ? new Change.Store(base, siblings.context(), MapPatch.between(siblings, siblings))
+                : Change.IdInUse.ID_IN_USE;
+    }
+
+    /**
+     * Whether the coordinator must read the whole map first, because this replica has missed a
+     * receipt for the update's id, an assignment that it must replace, or a change of the expiry. A
+     * replica of a large, busy map is usually a few patches behind. It is spared that read if its
+     * new marker takes precedence over the missed ones anyway.
      */
     private boolean needsMissedEntries(Siblings local) {
-        if (local.context().covers(readMarkers.context())) {
+        if (local.context().covers(readSelection.context())) {
+            return false;
+        }
+        for (Sibling sibling : readSelection.values()) {
+            if (!sibling.value().isExpiryMarker() && !local.context().covers(sibling.dot())) {
+                return true;
+            }
+        }
+        if (update.expiresAtMillis().isEmpty()) {
             return false;
         }
         MapExpiry own = MapExpiry.of(local.values()).at(nowMillis());
-        MapExpiry read = MapExpiry.of(readMarkers.values()).at(nowMillis());
+        MapExpiry read = MapExpiry.of(readSelection.values()).at(nowMillis());
         return !local.isLargeMap()
+                || update.expiresOnlyIfNew()
                 || !own.canOverrule(read, nowMillis(), update.expiresAtMillis().orElseThrow());
     }
 
@@ -211,6 +240,7 @@ public record MapWrite(
         private final Siblings existing;
         private final MapExpiry expiry;
         private final @Nullable Actor activeActor;
+        private final OptionalLong newExpiry;
         private final boolean keepsExpiry;
         private final boolean usesBlocks;
         private final Map<MapEntry.Identity, Draft> drafts;
@@ -219,8 +249,10 @@ public record MapWrite(
         private final Set<String> cleared = new HashSet<>();
         private final List<Sibling> superseded = new ArrayList<>();
 
-        /** The subtotals that the update removes, rather than extends. */
-        private final List<Sibling> removedTotals = new ArrayList<>();
+        /** The subtotals of the cleared fields, and those that go with an ended generation. */
+        private final List<Sibling> clearedTotals = new ArrayList<>();
+
+        private final List<Sibling> expiredTotals = new ArrayList<>();
 
         /** This actor's latest running total and latest block of each incremented counter. */
         private final Map<String, Sibling> ownTotals = new HashMap<>();
@@ -234,21 +266,27 @@ public record MapWrite(
             this.expiry = expiry;
             // An update without an expiry keeps the map's expiry, unless the map is empty: the
             // update then starts a new map, which must not inherit it.
+            this.newExpiry =
+                    update.expiresOnlyIfNew() && !expiry.leavesNothingOf(before.values())
+                            ? OptionalLong.empty()
+                            : update.expiresAtMillis();
             this.keepsExpiry =
-                    update.expiresAtMillis().isEmpty()
+                    newExpiry.isEmpty()
                             && !expiry.liveMarkers().isEmpty()
                             && !expiry.leavesNothingOf(before.values());
             boolean involvesExpiry =
-                    update.expiresAtMillis().isPresent()
-                            || MapExpiry.hasMarkers(base.siblings().values());
-            this.drafts = drafts(involvesExpiry ? expiry.sinceMillis(nowMillis()) : Long.MIN_VALUE);
+                    newExpiry.isPresent() || MapExpiry.hasMarkers(base.siblings().values());
+            this.drafts =
+                    drafts(
+                            involvesExpiry ? expiry.sinceMillis(nowMillis()) : Long.MIN_VALUE,
+                            before.isLargeMap());
             this.activeActor = activeActor;
             if (before.values().size() < base.siblings().values().size()) {
                 Set<Dot> kept = new HashSet<>(Siblings.dotsOf(before.values()));
                 base.siblings().values().stream()
                         .filter(sibling ->
                                 sibling.value().isCounterTotal() && !kept.contains(sibling.dot()))
-                        .forEach(removedTotals::add);
+                        .forEach(expiredTotals::add);
             }
             update.removedFields().forEach(cleared::add);
             update.removed().forEach(entry -> removed.add(entry.identity()));
@@ -268,74 +306,109 @@ public record MapWrite(
 
         Change apply(RecordLookup current, DotSource dotSource) {
             for (Sibling sibling : EntrySearch.affectedBy(update, existing)) {
-                if (sibling.value().isExpiryMarker() || sibling.value().isCounterRemoval()) {
+                if (sibling.value().isExpiryMarker() || sibling.value().outlivesMap()) {
                     continue;
                 }
                 MapEntry entry = MapEntry.of(sibling);
                 IdBlock block = entry == null ? IdBlock.of(sibling) : null;
+                // An entry is removed even if it has expired here. Otherwise a renewal that arrives
+                // late would bring back what this update removes.
+                boolean isRemoved =
+                        entry != null
+                                ? remove(sibling, entry)
+                                : block != null && remove(sibling, block);
                 if (expiry.hasExpired(sibling)) {
-                    // Remove the entry although it has expired here. Otherwise a renewal that
-                    // arrives late would bring back what this update removes.
-                    if ((entry != null && isRemoved(sibling, entry))
-                            || (block != null && isRemoved(sibling, block))) {
-                        remove(sibling);
-                    }
                     continue;
                 }
                 if (entry == null && block == null && !sibling.isTombstone()) {
                     return Change.WrongType.WRONG_TYPE;
                 }
-                if ((entry != null && isRetryOf(entry)) || (block != null && isRetryOf(block))) {
-                    // An earlier attempt has already counted this request id, so change nothing.
-                    // Still return the record to be replicated, because that attempt may not have
-                    // reached W replicas.
-                    return new Change.Store(
-                            base,
-                            existing.context(),
-                            MapPatch.between(base.siblings(), base.siblings()));
+                Boolean isSameIncrement = compareWithIncrement(entry, block);
+                if (isSameIncrement != null) {
+                    return repeat(base, isSameIncrement);
                 }
-                if (entry != null) {
+                if (entry != null
+                        && attempt != null
+                        && (context == null || !sibling.isCoveredBy(context))) {
+                    // The new entry may replace this one, which the client has not seen. Remove its
+                    // tag, because a resend that cancelled it would lose both.
+                    drafts.computeIfPresent(
+                            entry.identity(),
+                            (_, draft) -> new Draft(draft.entry(), draft.timestampMillis(), null));
+                }
+                if (entry != null && !isRemoved) {
                     visit(sibling, entry);
-                } else if (block != null) {
+                } else if (block != null && !isRemoved) {
                     visit(sibling, block);
-                } else {
+                } else if (sibling.isTombstone()) {
                     superseded.add(sibling);
                 }
             }
-            return store(current, dotSource);
+            CounterRemovals.Plan plan =
+                    context == null || clearedTotals.isEmpty()
+                            ? seenCounters.plan(clearedTotals, existing.context(), existing)
+                            : seenCounters.plan(
+                                    clearedTotals,
+                                    context,
+                                    existing.withoutExpiredEntries(nowMillis()));
+            if (plan == null) {
+                return Change.CounterChanged.COUNTER_CHANGED;
+            }
+            expiredTotals.forEach(plan::addExpired);
+            superseded.addAll(plan.whole());
+            return store(current, plan, dotSource);
         }
 
-        private boolean isRetryOf(MapEntry entry) {
-            return entry.hasRequestId() && drafts.containsKey(entry.identity());
-        }
-
-        private boolean isRetryOf(IdBlock block) {
-            IdIncrement increment = idIncrements.get(block.field());
-            return increment != null && block.contains(increment.id);
+        /**
+         * Recognises an increment that was stored without a receipt.
+         *
+         * @return whether it has this update's amount, or null if it has another request id
+         */
+        private @Nullable Boolean compareWithIncrement(
+                @Nullable MapEntry entry, @Nullable IdBlock block) {
+            if (entry != null) {
+                Draft draft = entry.hasRequestId() ? drafts.get(entry.identity()) : null;
+                return draft == null ? null : draft.entry().total().equals(entry.total());
+            }
+            IdIncrement increment = block == null ? null : idIncrements.get(block.field());
+            OptionalLong amount =
+                    block == null || increment == null
+                            ? OptionalLong.empty()
+                            : block.amountOf(increment.id);
+            return increment == null || amount.isEmpty()
+                    ? null
+                    : amount.getAsLong() == increment.amount;
         }
 
         private void visit(Sibling sibling, MapEntry entry) {
-            if (attempt != null && (context == null || !sibling.isCoveredBy(context))) {
-                // The new entry may replace this one, which the client has not seen. Remove the new
-                // entry's tag, because a resend that cancelled it would lose both.
-                drafts.computeIfPresent(
-                        entry.identity(),
-                        (_, draft) -> new Draft(draft.entry(), draft.timestampMillis(), null));
-            }
-            if (isRemoved(sibling, entry)) {
-                remove(sibling);
-            } else if (entry.isRunningTotal() && sibling.dot().actor().equals(activeActor)) {
+            if (entry.isRunningTotal() && sibling.dot().actor().equals(activeActor)) {
                 ownTotals.put(entry.field(), sibling);
-            } else if (trySupersede(sibling, entry, drafts)) {
+                return;
+            }
+            Draft draft =
+                    entry.kind() == MapEntry.Kind.COUNTER ? null : drafts.get(entry.identity());
+            if (draft == null) {
+                return;
+            }
+            long millis =
+                    entry.kind() == MapEntry.Kind.REGISTER
+                            ? Math.max(
+                                    draft.timestampMillis(),
+                                    HybridClock.after(sibling.writtenAtMillis()))
+                            : draft.timestampMillis();
+            drafts.put(entry.identity(), new Draft(draft.entry(), millis, draft.tag()));
+            // With a receipt, the new entry may be dropped as a late copy. It must then not have
+            // replaced an entry that was written after another attempt, or both would be lost.
+            if (update.receipt() == null
+                    || readSiblings.context().covers(sibling.dot())
+                    || readSelection.context().covers(sibling.dot())) {
                 superseded.add(sibling);
             }
         }
 
         private void visit(Sibling sibling, IdBlock block) {
             IdIncrement increment = idIncrements.get(block.field());
-            if (isRemoved(sibling, block)) {
-                remove(sibling);
-            } else if (increment != null) {
+            if (increment != null) {
                 increment.counterExists = true;
                 if (sibling.dot().actor().equals(activeActor)) {
                     ownBlocks.put(block.field(), sibling);
@@ -343,23 +416,31 @@ public record MapWrite(
             }
         }
 
-        private boolean isRemoved(Sibling sibling, MapEntry entry) {
+        /** Returns whether the update removes the whole entry. */
+        private boolean remove(Sibling sibling, MapEntry entry) {
             return (cleared.contains(entry.field()) || removed.contains(entry.identity()))
-                    && wasObserved(sibling);
+                    && removeIfSeen(sibling);
         }
 
-        private boolean isRemoved(Sibling sibling, IdBlock block) {
-            return cleared.contains(block.field()) && wasObserved(sibling);
+        private boolean remove(Sibling sibling, IdBlock block) {
+            return cleared.contains(block.field()) && removeIfSeen(sibling);
         }
 
-        private void remove(Sibling sibling) {
-            superseded.add(sibling);
+        /**
+         * Without a context, a removal takes all that this replica has after its read. It could
+         * otherwise take part of a concurrent update.
+         */
+        private boolean removeIfSeen(Sibling sibling) {
+            boolean isSeen = context == null || context.covers(sibling.dot());
             if (sibling.value().isCounterTotal()) {
-                removedTotals.add(sibling);
+                clearedTotals.add(sibling);
+            } else if (isSeen) {
+                superseded.add(sibling);
             }
+            return isSeen;
         }
 
-        private Change store(RecordLookup current, DotSource dotSource) {
+        private Change store(RecordLookup current, CounterRemovals.Plan plan, DotSource dotSource) {
             Dot dot = CoordinatedWrite.freshDot(current, dotSource);
             List<Sibling> added = new ArrayList<>(drafts.size());
             for (Draft draft : drafts.values()) {
@@ -367,29 +448,36 @@ public record MapWrite(
                 added.add(toSibling(draft, dot));
             }
             supersedeMarkers();
-            if (update.expiresAtMillis().isPresent()) {
+            if (update.receipt() != null) {
+                dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
+                added.add(toReceiptBlock(update.receipt(), dot));
+            }
+            if (newExpiry.isPresent()) {
                 dot = added.isEmpty() ? dot : new Dot(dot.actor(), dotSource.nextCounter());
                 added.add(
                         expiry.nextMarker(
-                                dot,
-                                existing.context().join(readMarkers.context()).withAllUpTo(dot),
-                                nowMillis(),
-                                update.expiresAtMillis().getAsLong()));
+                                        dot,
+                                        existing.context()
+                                                .join(readSelection.context())
+                                                .withAllUpTo(dot),
+                                        nowMillis(),
+                                        newExpiry.getAsLong())
+                                .withTag(receiptTag()));
             }
             if (added.isEmpty()) {
                 // An update that only removes entries still needs a dot. Otherwise replicas would
                 // have equal contexts but different entries, which a merge reports as divergence.
                 added.add(new Sibling(dot, writtenAtMillis, Tombstone.TOMBSTONE));
             }
-            superseded.sort(Comparator.comparing(Sibling::dot));
+            superseded.addAll(EntryCopies.of(superseded, existing.values()));
             MapPatch patch =
                     new MapPatch(
                             existing.context(),
-                            Siblings.dotsOf(superseded),
-                            Siblings.of(existing.context().withAllUpTo(dot), added));
+                            superseded.stream().map(Sibling::dot).sorted().distinct().toList(),
+                            existing.with(existing.context().withAllUpTo(dot), added));
             Siblings updated = patch.applyTo(existing);
-            if (!removedTotals.isEmpty() || shortensExpiry()) {
-                updated = withRemovals(updated, dot.actor(), dotSource);
+            if (!plan.isEmpty() || shortensExpiry()) {
+                updated = withRemovals(updated, plan, dot.actor(), dotSource);
                 patch = MapPatch.between(existing, updated);
             }
             boolean mayAddCounter = false;
@@ -397,7 +485,13 @@ public record MapWrite(
                 mayAddCounter |= !increment.counterExists;
             }
             Change.WriteRejection rejection =
-                    MapLimits.check(before, updated, update.maxBytes(), idSpace(), mayAddCounter);
+                    MapLimits.check(
+                            before,
+                            updated,
+                            update.maxBytes(),
+                            idSpace(),
+                            mayAddCounter,
+                            update.receipt() != null);
             if (rejection != null) {
                 return rejection;
             }
@@ -413,17 +507,28 @@ public record MapWrite(
                             : null);
         }
 
+        private Sibling toReceiptBlock(Receipt receipt, Dot dot) {
+            long millis = idMillis == Value.NO_TIME ? writtenAtMillis : idMillis;
+            Sibling open = MapReceipts.openBlock(existing, activeActor, millis);
+            if (open != null) {
+                superseded.add(open);
+                millis = Math.max(millis, open.writtenAtMillis());
+            }
+            superseded.addAll(MapReceipts.surplus(existing, idSpace(), clusterMillis));
+            return new Sibling(dot, millis, MapReceipts.append(open, receipt));
+        }
+
         private boolean shortensExpiry() {
-            return update.expiresAtMillis().orElse(Value.NEVER)
-                            < expiry.expiresAtMillis() - MAX_REORDERING_MILLIS
+            return newExpiry.orElse(Value.NEVER) < expiry.expiresAtMillis() - MAX_REORDERING_MILLIS
                     && existing.hasCounters();
         }
 
-        private Siblings withRemovals(Siblings updated, Actor actor, DotSource dotSource) {
+        private Siblings withRemovals(
+                Siblings updated, CounterRemovals.Plan plan, Actor actor, DotSource dotSource) {
             long millis = Math.max(nowMillis(), expiry.sinceMillis(nowMillis()));
             CounterRemovals.Writer writer =
                     new CounterRemovals.Writer(actor, dotSource::nextCounter, millis);
-            Siblings recorded = CounterRemovals.record(existing, updated, removedTotals, writer);
+            Siblings recorded = CounterRemovals.record(existing, updated, plan, writer);
             return shortensExpiry()
                     ? CounterRemovals.recordForExpiry(recorded, expiry, writer)
                     : recorded;
@@ -489,10 +594,7 @@ public record MapWrite(
             long amount = draft.entry().total().longValueExact();
             Sibling latest = ownBlocks.get(field);
             IdBlock block = latest == null ? null : IdBlock.of(latest);
-            if (latest == null
-                    || block == null
-                    || block.isFull()
-                    || Math.abs(idMillis - latest.writtenAtMillis()) > MAX_OPEN_BLOCK_MILLIS) {
+            if (latest == null || block == null || !block.isOpen(latest, idMillis)) {
                 return new Sibling(
                         dot,
                         writeTime(draft.timestampMillis()),
@@ -511,57 +613,24 @@ public record MapWrite(
         }
     }
 
-    private Map<MapEntry.Identity, Draft> drafts(long minMillis) {
+    private Map<MapEntry.Identity, Draft> drafts(long minMillis, boolean isLargeMap) {
         Map<MapEntry.Identity, Draft> drafts = new LinkedHashMap<>();
+        Attempt tag = attempt != null ? attempt : receiptTag();
         for (MapEntry entry : update.added()) {
+            // Removed ids hide the late copies of an increment. A tag lets a merge drop them too,
+            // so that they do not keep an empty map alive, but would slow down a busy counter.
             drafts.put(
                     entry.identity(),
                     new Draft(
                             entry,
                             Math.max(minMillis, entry.hasRequestId() ? idMillis : writtenAtMillis),
-                            attempt));
+                            entry.kind() == MapEntry.Kind.COUNTER && isLargeMap ? null : tag));
         }
         return drafts;
     }
 
-    /**
-     * Whether a removal has observed this entry. A counter's subtotal gets a new dot with every
-     * increment, so it is checked only against the preceding read, and not against the client's
-     * context.
-     */
-    private boolean wasObserved(Sibling sibling) {
-        return CounterRemovals.mayIncludeSeen(sibling, readSiblings.context())
-                || (readSiblings.context().covers(sibling.dot())
-                        && (context == null || context.covers(sibling.dot())));
-    }
-
-    /**
-     * Returns whether a draft replaces this entry. If so, a register's draft gets a later timestamp
-     * than the old entry.
-     */
-    private static boolean trySupersede(
-            Sibling sibling, MapEntry entry, Map<MapEntry.Identity, Draft> drafts) {
-        MapEntry.Identity identity = entry.identity();
-        Draft draft = drafts.get(identity);
-        if (draft == null) {
-            return false;
-        }
-        switch (entry.kind()) {
-            case COUNTER -> {
-                return false;
-            }
-            case REGISTER ->
-                    drafts.put(
-                            identity,
-                            new Draft(
-                                    draft.entry(),
-                                    Math.max(
-                                            draft.timestampMillis(),
-                                            HybridClock.after(sibling.writtenAtMillis())),
-                                    draft.tag()));
-            case SET, FLAG -> {}
-        }
-        return true;
+    private @Nullable Attempt receiptTag() {
+        return update.receipt() == null ? null : update.receipt().toTag();
     }
 
     @Override

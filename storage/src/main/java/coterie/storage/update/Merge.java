@@ -91,9 +91,10 @@ public record Merge(ReplicatedRecord record, boolean coversAllPrimaries) impleme
                     };
             Dot dot = CoordinatedWrite.freshDot(current, dotSource);
             Siblings updated =
-                    Siblings.of(
-                            merged.siblings().context().withAllUpTo(dot),
-                            merged.siblings().values());
+                    merged.siblings()
+                            .with(
+                                    merged.siblings().context().withAllUpTo(dot),
+                                    merged.siblings().values());
             CausalContext seen = touched.siblings().context();
             return new Change.Store(
                     new StoredRecord(

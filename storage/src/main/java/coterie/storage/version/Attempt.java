@@ -1,7 +1,9 @@
 package coterie.storage.version;
 
+import coterie.ring.KeyHash;
 import java.util.HexFormat;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One sending of a client's write. Each attempt gets its own dot, which the client may never learn.
@@ -10,8 +12,14 @@ import java.util.List;
  *
  * @param id random, and the same for all attempts of one write
  * @param number counts from 1
+ * @param digest identifies what the write does, so that another write with the same id is detected.
+ *     It is 0 below cluster version 0.11, and a key then does not remember the write among its
+ *     {@link FinishedWrites}
+ * @param overwrites whether the write has read the key from a quorum, and replaces what it found
  */
-public record Attempt(long id, int number) {
+public record Attempt(long id, int number, int digest, boolean overwrites) {
+
+    public static final int DIGEST_MASK = 0xFF_FFFF;
 
     /**
      * A context with this many vector entries takes no further cancellation, because a hot key's
@@ -24,6 +32,34 @@ public record Attempt(long id, int number) {
             throw new IllegalArgumentException(
                     "an attempt's number must be at least 1, but is " + number);
         }
+    }
+
+    public Attempt(long id, int number) {
+        this(id, number, 0, false);
+    }
+
+    /** This attempt as that of a write of the value. A touch has no value. */
+    public Attempt describing(@Nullable Value value, boolean isOverwrite) {
+        int hash =
+                switch (value) {
+                    case null -> 0;
+                    case Tombstone _ -> 1;
+                    case Content content -> content.hashCode();
+                };
+        return new Attempt(id, number, 1 + Math.floorMod(hash, DIGEST_MASK), isOverwrite);
+    }
+
+    public boolean hasDigest() {
+        return digest != 0;
+    }
+
+    /** Identifies the write in all its attempts: 40 bits of a hash of the id, and the digest. */
+    public long fingerprint() {
+        return (KeyHash.ofNumbers(id, 0) & ~(long) DIGEST_MASK) | digest;
+    }
+
+    public boolean isResend() {
+        return number > 1;
     }
 
     public boolean isCancelledIn(CausalContext context) {

@@ -210,6 +210,14 @@ public final class CausalContext {
                 greatestCounterOf(vector, incarnation), greatestCounterOf(singleDots, incarnation));
     }
 
+    /** The actor's counter in the vector, or 0 if there is none. */
+    public long vectorCounterOf(Actor actor) {
+        int index = vector.ceilingIndex(actor.incarnation(), actor.firstCounter(), 0);
+        return vector.hasActor(index, actor.incarnation(), actor.firstCounter())
+                ? vector.counter(index)
+                : 0;
+    }
+
     private static long greatestCounterOf(DotList dots, long incarnation) {
         long greatest = 0;
         for (int i = 0; i < dots.size(); i++) {

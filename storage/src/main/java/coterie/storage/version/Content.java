@@ -86,6 +86,11 @@ public record Content(String contentType, byte[] stored, boolean isCompressed, l
     }
 
     @Override
+    public boolean isReceiptBlock() {
+        return isMapEntry() && EntryLayout.isReceiptBlock(stored);
+    }
+
+    @Override
     public long revision() {
         long revision = 0;
         for (int i = 0; isMapEntry(); i++) {

@@ -1,5 +1,6 @@
 package coterie.storage.version;
 
+import coterie.ring.KeyHash;
 import java.util.HexFormat;
 
 /**
@@ -21,6 +22,11 @@ public record Dot(Actor actor, long counter) implements Comparable<Dot> {
                             + " is less than its actor's first counter "
                             + actor.firstCounter());
         }
+    }
+
+    /** A hash that stands for this dot where the whole dot would take too much space. Never 0. */
+    public long fingerprint() {
+        return KeyHash.ofNumbers(actor.incarnation(), counter) | 1;
     }
 
     /** Orders by actor, then by counter. */

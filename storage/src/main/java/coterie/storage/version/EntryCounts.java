@@ -3,7 +3,8 @@ package coterie.storage.version;
 import java.util.List;
 
 /**
- * The number and size of a map's entries, without tombstones, expiry markers and removals.
+ * The number and size of a map's entries, without tombstones, expiry markers, removals and
+ * receipts.
  *
  * @param totals the entries that belong to counters, with or without request ids
  * @param idEntries the entries that hold request ids
@@ -11,6 +12,8 @@ import java.util.List;
  * @param markers the expiry markers
  * @param removals the removals of counters
  * @param removalBytes the size of those
+ * @param receipts the blocks of receipts
+ * @param receiptBytes the size of those
  */
 public record EntryCounts(
         int entries,
@@ -20,7 +23,9 @@ public record EntryCounts(
         long idBytes,
         int markers,
         int removals,
-        long removalBytes) {
+        long removalBytes,
+        int receipts,
+        long receiptBytes) {
 
     /** Takes constant time for {@link PackedEntries}. */
     public static EntryCounts of(List<Sibling> siblings) {
@@ -35,6 +40,8 @@ public record EntryCounts(
         int markers = 0;
         int removals = 0;
         long removalBytes = 0;
+        int receipts = 0;
+        long receiptBytes = 0;
         for (int i = 0; i < siblings.size(); i++) {
             Value value = siblings.get(i).value();
             if (value.isExpiryMarker()) {
@@ -42,6 +49,9 @@ public record EntryCounts(
             } else if (value.isCounterRemoval()) {
                 removals++;
                 removalBytes += value.sizeBytes();
+            } else if (value.isReceiptBlock()) {
+                receipts++;
+                receiptBytes += value.sizeBytes();
             } else if (value.isMapEntry()) {
                 entries++;
                 bytes += value.sizeBytes();
@@ -53,7 +63,16 @@ public record EntryCounts(
             }
         }
         return new EntryCounts(
-                entries, bytes, totals, idEntries, idBytes, markers, removals, removalBytes);
+                entries,
+                bytes,
+                totals,
+                idEntries,
+                idBytes,
+                markers,
+                removals,
+                removalBytes,
+                receipts,
+                receiptBytes);
     }
 
     static EntryCounts sum(EntryChunk[] chunks) {
@@ -65,6 +84,8 @@ public record EntryCounts(
         int markers = 0;
         int removals = 0;
         long removalBytes = 0;
+        int receipts = 0;
+        long receiptBytes = 0;
         for (EntryChunk chunk : chunks) {
             entries += chunk.counts.entries;
             bytes += chunk.counts.bytes;
@@ -74,8 +95,19 @@ public record EntryCounts(
             markers += chunk.counts.markers;
             removals += chunk.counts.removals;
             removalBytes += chunk.counts.removalBytes;
+            receipts += chunk.counts.receipts;
+            receiptBytes += chunk.counts.receiptBytes;
         }
         return new EntryCounts(
-                entries, bytes, totals, idEntries, idBytes, markers, removals, removalBytes);
+                entries,
+                bytes,
+                totals,
+                idEntries,
+                idBytes,
+                markers,
+                removals,
+                removalBytes,
+                receipts,
+                receiptBytes);
     }
 }

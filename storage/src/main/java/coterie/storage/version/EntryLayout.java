@@ -19,6 +19,9 @@ public final class EntryLayout {
     /** The kind of the sibling that records what a removal has seen of a counter's share. */
     public static final int COUNTER_REMOVAL = 6;
 
+    /** The kind of a block of receipts, or of the ids of a counter's removed increments. */
+    public static final int RECEIPTS = 7;
+
     static final int EXPIRY_MARKER_HASH = identityHash(new byte[] {0, EXPIRY_MARKER, 0});
 
     /** Stands in for the {@link #identityHash} of a tombstone. */
@@ -43,6 +46,10 @@ public final class EntryLayout {
 
     static boolean isExpiryMarker(byte[] entry) {
         return kind(entry) == EXPIRY_MARKER;
+    }
+
+    static boolean isReceiptBlock(byte[] entry) {
+        return kind(entry) == RECEIPTS;
     }
 
     static boolean isCounterRemoval(byte[] entry) {
@@ -84,6 +91,13 @@ public final class EntryLayout {
 
     static boolean isCounterTotal(byte[] entry) {
         return kind(entry) == COUNTER || isIdBlock(entry);
+    }
+
+    /** Whether the value is a running total or a block of increments, which its actor extends. */
+    public static boolean isShare(Value value) {
+        return value.isCounterTotal()
+                && value.revision() == 0
+                && (isIdBlock(((Content) value).bytes()) || !holdsRequestIds(value));
     }
 
     /** Whether the value is an increment with a request id, or a block of them. */

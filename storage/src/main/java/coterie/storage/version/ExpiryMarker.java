@@ -79,10 +79,7 @@ record ExpiryMarker(
         Output out = new Output();
         out.varint(expiresAtMillis + 1);
         out.bytes(Arrays.copyOfRange(bytes, 1, bytes.length));
-        return new Sibling(
-                sibling.dot(),
-                sibling.writtenAtMillis(),
-                new Content(Content.MAP_ENTRY_TYPE, out.toBytes()));
+        return sibling.withValue(new Content(Content.MAP_ENTRY_TYPE, out.toBytes()));
     }
 
     /**

@@ -116,7 +116,7 @@ public final class MapExpiry {
     public boolean hasExpired(Sibling sibling) {
         return !ended.isEmpty()
                 && sibling.value().isMapEntry()
-                && !sibling.value().isCounterRemoval()
+                && !sibling.value().outlivesMap()
                 && precedesEnd(sibling);
     }
 
@@ -136,7 +136,7 @@ public final class MapExpiry {
         return false;
     }
 
-    /** Whether there are only tombstones, markers, removals and expired entries. */
+    /** Whether there are only tombstones, markers, removals, receipts and expired entries. */
     public boolean leavesNothingOf(List<Sibling> siblings) {
         // Search from the end, where an actor's latest entries are. Those are the least likely to
         // have expired.
@@ -144,7 +144,7 @@ public final class MapExpiry {
             Sibling sibling = siblings.get(i);
             if (!sibling.isTombstone()
                     && !sibling.value().isExpiryMarker()
-                    && !sibling.value().isCounterRemoval()
+                    && !sibling.value().outlivesMap()
                     && !hasExpired(sibling)) {
                 return false;
             }
@@ -226,10 +226,7 @@ public final class MapExpiry {
         }
         byte[] bytes = content.bytes().clone();
         bytes[0] = 1;
-        return new Sibling(
-                sibling.dot(),
-                sibling.writtenAtMillis(),
-                new Content(Content.MAP_ENTRY_TYPE, bytes));
+        return sibling.withValue(new Content(Content.MAP_ENTRY_TYPE, bytes));
     }
 
     /** Seals the sibling if it is a marker whose expiry has passed. */

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,13 +31,15 @@ public record MapPatch(CausalContext baseContext, List<Dot> removed, Siblings ad
         return new MapPatch(
                 before.context(),
                 Siblings.dotsOf(difference.onlyHere()),
-                Siblings.of(after.context(), difference.onlyThere()));
+                after.with(after.context(), difference.onlyThere()));
     }
 
     /** Turns the earlier version into the later one. */
     public Siblings applyTo(Siblings base) {
         return new Siblings(
-                added.context(), PackedEntries.edit(base.values(), removed, added.values()));
+                added.context(),
+                PackedEntries.edit(base.values(), removed, added.values()),
+                added.finished());
     }
 
     /**
@@ -52,18 +55,25 @@ public record MapPatch(CausalContext baseContext, List<Dot> removed, Siblings ad
         for (Sibling sibling : added.values()) {
             // Keep a sibling whose dot the replica already stores. The merge then compares the two
             // values, and detects a dot that was issued twice.
-            if (!sibling.isCoveredBy(local.context()) || hasDotOf(local, sibling)) {
+            if (!sibling.isCoveredBy(local.context()) || find(local, sibling.dot()) != null) {
                 notSuperseded.add(sibling);
             }
         }
-        return new Siblings(
-                local.context().join(added.context()),
-                PackedEntries.edit(local.values(), removed, notSuperseded));
+        List<Sibling> patched = PackedEntries.edit(local.values(), removed, notSuperseded);
+        List<Sibling> removedHere =
+                removed.stream().map(dot -> find(local, dot)).filter(Objects::nonNull).toList();
+        patched = Siblings.withoutAll(patched, EntryCopies.removedIn(added, local, removedHere));
+        patched = Siblings.withoutAll(patched, EntryCopies.removedIn(local, added, notSuperseded));
+        return new Siblings(local.context().join(added.context()), patched, added.finished());
     }
 
-    private static boolean hasDotOf(Siblings local, Sibling sibling) {
-        return Collections.binarySearch(local.values(), sibling, Comparator.comparing(Sibling::dot))
-                >= 0;
+    private static @Nullable Sibling find(Siblings siblings, Dot dot) {
+        int index =
+                Collections.binarySearch(
+                        siblings.values(),
+                        new Sibling(dot, 0, Tombstone.TOMBSTONE),
+                        Comparator.comparing(Sibling::dot));
+        return index < 0 ? null : siblings.values().get(index);
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.RandomAccess;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -39,9 +40,16 @@ public final class PackedEntries extends AbstractList<Sibling> implements Random
 
     private volatile @Nullable ValueChecksum valueChecksum;
 
+    private volatile @Nullable Object derived;
+
     /** A digest of these entries, with its other inputs. */
     public record CachedDigest(
-            Key key, CausalContext context, int replicaCount, long high, long low) {}
+            Key key,
+            CausalContext context,
+            FinishedWrites finished,
+            int replicaCount,
+            long high,
+            long low) {}
 
     /**
      * What a read's digest adds to that of the version.
@@ -268,6 +276,19 @@ public final class PackedEntries extends AbstractList<Sibling> implements Random
         return selected;
     }
 
+    /** The blocks of receipts and of removed ids. */
+    public List<Sibling> receiptBlocks() {
+        List<Sibling> blocks = new ArrayList<>();
+        for (EntryChunk chunk : chunks) {
+            for (int i = 0; chunk.counts.receipts() > 0 && i < chunk.size(); i++) {
+                if (EntryLayout.isReceiptBlock(chunk.values[i])) {
+                    blocks.add(chunk.get(i));
+                }
+            }
+        }
+        return blocks;
+    }
+
     /** Receives what identifies the version of a sibling. */
     @FunctionalInterface
     public interface VersionVisitor {
@@ -294,6 +315,14 @@ public final class PackedEntries extends AbstractList<Sibling> implements Random
             valueChecksum = checksum;
         }
         return checksum;
+    }
+
+    /** Caches one further value that depends only on these entries. */
+    public <T> T derive(Class<T> type, Supplier<T> computation) {
+        Object cached = derived;
+        T value = type.isInstance(cached) ? type.cast(cached) : computation.get();
+        derived = value;
+        return value;
     }
 
     private ValueChecksum computeValueChecksum() {

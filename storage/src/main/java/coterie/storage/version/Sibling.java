@@ -13,9 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param value the written value
  * @param touchRevision 0 until a touch changes the value's expiry; see {@link #touched}
  * @param tag the attempt that wrote it, or null if no resend may cancel it. It never changes
+ * @param lineage 0 unless the write has kept the expiry of another value; see {@link KeptExpiry}
  */
 public record Sibling(
-        Dot dot, long writtenAtMillis, Value value, long touchRevision, @Nullable Attempt tag) {
+        Dot dot,
+        long writtenAtMillis,
+        Value value,
+        long touchRevision,
+        @Nullable Attempt tag,
+        long lineage) {
 
     /** Of two touches of one value, the greater wins. */
     static final Comparator<Sibling> TOUCH_ORDER =
@@ -24,6 +30,20 @@ public record Sibling(
 
     public Sibling(Dot dot, long writtenAtMillis, Value value) {
         this(dot, writtenAtMillis, value, 0, null);
+    }
+
+    public Sibling(
+            Dot dot, long writtenAtMillis, Value value, long touchRevision, @Nullable Attempt tag) {
+        this(dot, writtenAtMillis, value, touchRevision, tag, 0);
+    }
+
+    /** This sibling with a later revision of its value. */
+    Sibling withValue(Value newValue) {
+        return new Sibling(dot, writtenAtMillis, newValue, touchRevision, tag, lineage);
+    }
+
+    public Sibling withTag(@Nullable Attempt newTag) {
+        return new Sibling(dot, writtenAtMillis, value, touchRevision, newTag, lineage);
     }
 
     /** Whether the context covers this write, or cancels its attempt. */
@@ -59,7 +79,8 @@ public record Sibling(
                 writtenAtMillis,
                 ((Content) value).expiringAt(expiresAtMillis),
                 touchRevision + Math.max(1, addedMillis),
-                tag);
+                tag,
+                lineage);
     }
 
     public boolean isTombstone() {
@@ -68,7 +89,6 @@ public record Sibling(
 
     /** The tombstone that replaces this sibling's value after its expiry. */
     Sibling toExpiredTombstone() {
-        return new Sibling(
-                dot, writtenAtMillis, new Tombstone(value.expiresAtMillis()), touchRevision, tag);
+        return withValue(new Tombstone(value.expiresAtMillis()));
     }
 }

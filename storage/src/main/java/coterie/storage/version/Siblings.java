@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 public final class Siblings {
 
     /** The state of a key that was never written. */
-    public static final Siblings NONE = new Siblings(CausalContext.EMPTY, List.of());
+    public static final Siblings NONE =
+            new Siblings(CausalContext.EMPTY, List.of(), FinishedWrites.NONE);
 
     /**
      * The state of a key whose record was destroyed by corruption. In a merge, it beats {@link
@@ -41,17 +42,15 @@ public final class Siblings {
     private static final long SIBLING_HEAP_BYTES = 160;
     private static final long PACKED_ENTRY_HEAP_BYTES = 56;
 
-    private static final Comparator<Sibling> BY_EXPIRY =
-            Comparator.comparingLong((Sibling sibling) -> sibling.value().expiresAtMillis())
-                    .thenComparing(Sibling::dot);
-
     private final CausalContext context;
     private final List<Sibling> values;
+    private final FinishedWrites finished;
     private final long sizeBytes;
 
-    Siblings(CausalContext context, List<Sibling> values) {
+    Siblings(CausalContext context, List<Sibling> values, FinishedWrites finished) {
         this.context = context;
         this.values = PackedEntries.packIfLargeMap(values);
+        this.finished = finished;
         this.sizeBytes = sizeOf(this.values);
     }
 
@@ -62,7 +61,7 @@ public final class Siblings {
      */
     private static Siblings withReservedDot(long counter) {
         Dot dot = new Dot(new Actor(0x4c4f5354, 2), counter);
-        return new Siblings(CausalContext.EMPTY.withAllUpTo(dot), List.of());
+        return new Siblings(CausalContext.EMPTY.withAllUpTo(dot), List.of(), FinishedWrites.NONE);
     }
 
     public boolean isLost() {
@@ -76,7 +75,8 @@ public final class Siblings {
 
     private static long sizeOf(List<Sibling> values) {
         if (values instanceof PackedEntries packed) {
-            return packed.counts().bytes() + packed.counts().removalBytes();
+            EntryCounts counts = packed.counts();
+            return counts.bytes() + counts.removalBytes() + counts.receiptBytes();
         }
         long sum = 0;
         for (int i = 0; i < values.size(); i++) {
@@ -102,7 +102,39 @@ public final class Siblings {
                 throw new IllegalArgumentException("the sibling " + dot + " occurs twice");
             }
         }
-        return context.isEmpty() ? NONE : new Siblings(context, sorted);
+        return context.isEmpty() ? NONE : new Siblings(context, sorted, FinishedWrites.NONE);
+    }
+
+    /** Like {@link #of}, for a later version of these siblings. */
+    public Siblings with(CausalContext newContext, List<Sibling> newValues) {
+        return of(newContext, newValues).withFinished(finished);
+    }
+
+    /** Adds finished writes, and drops the copies of their values. */
+    public Siblings withFinished(FinishedWrites added) {
+        return added.isEmpty()
+                ? this
+                : new Siblings(context, withoutFinished(values, added), finished.merge(added));
+    }
+
+    private static List<Sibling> withoutFinished(List<Sibling> values, FinishedWrites finished) {
+        for (int i = 0;
+                !finished.isEmpty() && !(values instanceof PackedEntries) && i < values.size();
+                i++) {
+            if (isCopyOfFinished(values.get(i), finished)) {
+                return values.stream().filter(value -> !isCopyOfFinished(value, finished)).toList();
+            }
+        }
+        return values;
+    }
+
+    private static boolean isCopyOfFinished(Sibling sibling, FinishedWrites finished) {
+        return sibling.tag() != null && finished.contains(sibling.tag());
+    }
+
+    /** Removes siblings, and keeps the context. */
+    public Siblings without(Predicate<Sibling> isRemoved) {
+        return new Siblings(context, values.stream().filter(isRemoved.negate()).toList(), finished);
     }
 
     private static boolean isSorted(List<Sibling> values) {
@@ -134,19 +166,17 @@ public final class Siblings {
         if (context.covers(dot) || clientContext.covers(dot)) {
             throw new IllegalStateException("the dot " + dot + " was already issued");
         }
-        if (isSupersededBy(clientContext)) {
-            return new Siblings(context.join(clientContext).withAllUpTo(dot), List.of(newSibling));
+        List<Sibling> newValues = List.of(newSibling);
+        if (!isSupersededBy(clientContext)) {
+            List<Sibling> kept = new ArrayList<>(values);
+            kept.removeIf(sibling -> sibling.isCoveredBy(clientContext));
+            kept.add(newSibling);
+            newValues = sort(kept);
         }
-        List<Sibling> newValues = new ArrayList<>(values.size() + 1);
-        int insertIndex = 0;
-        for (Sibling sibling : values) {
-            if (!sibling.isCoveredBy(clientContext)) {
-                newValues.add(sibling);
-                insertIndex += sibling.dot().compareTo(dot) < 0 ? 1 : 0;
-            }
-        }
-        newValues.add(insertIndex, newSibling);
-        return new Siblings(context.join(clientContext).withAllUpTo(dot), List.copyOf(newValues));
+        return new Siblings(
+                context.join(clientContext).withAllUpTo(dot),
+                KeptExpiry.inheritTouches(newValues, values),
+                finished);
     }
 
     private boolean isSupersededBy(CausalContext other) {
@@ -161,6 +191,8 @@ public final class Siblings {
     /**
      * Merges the states of two replicas. A sibling that both have is kept. A sibling that only one
      * has is kept unless the other's context covers it, which means that it was superseded there.
+     * The same goes for another copy of a resent write: see {@link FinishedWrites} and {@link
+     * EntryCopies}.
      *
      * @throws DivergedException if the contexts are equal but the siblings differ (apart from
      *     counter totals and expiring values), or if one dot has two values; neither can happen in
@@ -170,18 +202,63 @@ public final class Siblings {
         if (isLost() || other.isLost()) {
             return context.isEmpty() || !other.hasNoWrite() ? other : this;
         }
+        FinishedWrites allFinished = finished.merge(other.finished);
+        List<Sibling> onlyHere = values;
+        List<Sibling> onlyThere = other.values;
+        List<Sibling> merged;
         if (values instanceof PackedEntries packed
                 && other.values instanceof PackedEntries otherPacked) {
             // Common siblings are always kept, so only the others need merging.
             PackedEntries.Difference difference = packed.compareWith(otherPacked);
-            Siblings merged =
-                    new Siblings(context, difference.onlyHere())
-                            .mergeEach(new Siblings(other.context, difference.onlyThere()));
-            return new Siblings(
-                    merged.context,
-                    PackedEntries.edit(values, dotsOf(difference.onlyHere()), merged.values));
+            onlyHere = difference.onlyHere();
+            onlyThere = difference.onlyThere();
+            merged =
+                    PackedEntries.edit(
+                            values,
+                            dotsOf(onlyHere),
+                            new Siblings(context, onlyHere, finished)
+                                    .mergeEach(
+                                            new Siblings(
+                                                    other.context, onlyThere, other.finished)));
+        } else {
+            merged = isReplacedBy(other) ? other.values : mergeEach(other);
+            merged =
+                    KeptExpiry.inheritTouches(
+                            KeptExpiry.inheritTouches(merged, values), other.values);
         }
-        return isReplacedBy(other) ? other : mergeEach(other);
+        if (hasCopiedEntries(onlyHere) || hasCopiedEntries(onlyThere)) {
+            merged = withoutAll(merged, EntryCopies.removedIn(other, this, onlyHere));
+            merged = withoutAll(merged, EntryCopies.removedIn(this, other, onlyThere));
+        }
+        CausalContext joined = context.join(other.context);
+        merged = withoutFinished(merged, allFinished);
+        if (consistsOf(joined, merged, allFinished)) {
+            return this;
+        }
+        return other.consistsOf(joined, merged, allFinished)
+                ? other
+                : new Siblings(joined, merged, allFinished);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // it only saves an object in the usual cases
+    private boolean consistsOf(
+            CausalContext sameContext, List<Sibling> sameValues, FinishedWrites sameFinished) {
+        return context == sameContext && values == sameValues && finished.equals(sameFinished);
+    }
+
+    private static boolean hasCopiedEntries(List<Sibling> siblings) {
+        for (int i = 0; i < siblings.size(); i++) {
+            if (EntryCopies.mayHaveCopies(siblings.get(i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    static List<Sibling> withoutAll(List<Sibling> siblings, List<Sibling> removed) {
+        return removed.isEmpty()
+                ? siblings
+                : PackedEntries.edit(siblings, dotsOf(removed), List.of());
     }
 
     /**
@@ -189,7 +266,9 @@ public final class Siblings {
      * with the resent value.
      */
     public Siblings withCancellation(CausalContext cancellation) {
-        return context.covers(cancellation) ? this : merge(new Siblings(cancellation, List.of()));
+        return context.covers(cancellation)
+                ? this
+                : merge(new Siblings(cancellation, List.of(), finished));
     }
 
     /** The usual case at a replica: a single new value has superseded everything here. */
@@ -203,10 +282,10 @@ public final class Siblings {
         return siblings.stream().map(Sibling::dot).toList();
     }
 
-    private Siblings mergeEach(Siblings other) {
+    private List<Sibling> mergeEach(Siblings other) {
         if (context.equals(other.context)) {
             if (values.equals(other.values)) {
-                return this;
+                return values;
             }
             if (!stableValues(other).equals(other.stableValues(this))) {
                 throw new DivergedException(this, other);
@@ -227,13 +306,13 @@ public final class Siblings {
             index += order <= 0 ? 1 : 0;
             otherIndex += order >= 0 ? 1 : 0;
         }
-        return new Siblings(context.join(other.context), List.copyOf(merged));
+        return List.copyOf(merged);
     }
 
     /**
-     * Excludes expiring values, counter totals and their removals, because expiry and counter
+     * Excludes expiring values, counter totals, removals and receipts, because expiry and counter
      * folding change them without changing the context. Also excludes touched values, because a
-     * touch's dot may have been pruned.
+     * touch's dot may have been pruned, and what only one replica may know to be a late copy.
      */
     private List<Sibling> stableValues(Siblings other) {
         List<Dot> touched =
@@ -241,13 +320,18 @@ public final class Siblings {
                         Stream.concat(values.stream(), other.values.stream())
                                 .filter(Sibling::isTouched)
                                 .toList());
+        FinishedWrites known = finished.merge(other.finished);
         return values.stream()
                 .filter(sibling -> !touched.contains(sibling.dot()))
                 .filter(sibling ->
                         !sibling.value().isExpiredAt(Value.MAX_EXPIRY_MILLIS)
                                 && !sibling.value().isCounterTotal()
-                                && !sibling.value().isCounterRemoval()
+                                && !sibling.value().outlivesMap()
                                 && !sibling.value().isExpiryMarker())
+                .filter(sibling ->
+                        !EntryCopies.mayHaveCopies(sibling)
+                                && !isCopyOfFinished(sibling, known)
+                                && (sibling.tag() == null || !known.hasDroppedAfter(0)))
                 .toList();
     }
 
@@ -305,7 +389,7 @@ public final class Siblings {
         for (int i = 0; i < values.size(); i++) {
             Sibling sibling = values.get(i);
             // The values are sorted by dot, so >= lets the greater dot win a tie.
-            if (!sibling.value().isCounterRemoval()
+            if (!sibling.value().outlivesMap()
                     && (last == null || sibling.writtenAtMillis() >= last.writtenAtMillis())) {
                 last = sibling;
             }
@@ -322,7 +406,7 @@ public final class Siblings {
      */
     public Siblings onlyLastWritten() {
         Sibling last = values.size() < 2 || hasMapEntries() ? null : lastWritten();
-        return last == null ? this : new Siblings(context, List.of(last));
+        return last == null ? this : new Siblings(context, List.of(last), finished);
     }
 
     /** Whether the key is a map, or has become one concurrently with a plain write. */
@@ -338,14 +422,14 @@ public final class Siblings {
         return false;
     }
 
-    /** Whether there are totals of counters, or removals of them. */
+    /** Whether there are totals of counters, removals of them, or receipts. */
     public boolean hasCounters() {
         if (values instanceof PackedEntries packed) {
-            return packed.counts().totals() + packed.counts().removals() > 0;
+            EntryCounts counts = packed.counts();
+            return counts.totals() + counts.removals() + counts.receipts() > 0;
         }
         for (int i = 0; i < values.size(); i++) {
-            if (values.get(i).value().isCounterTotal()
-                    || values.get(i).value().isCounterRemoval()) {
+            if (values.get(i).value().isCounterTotal() || values.get(i).value().outlivesMap()) {
                 return true;
             }
         }
@@ -364,40 +448,22 @@ public final class Siblings {
         }
         for (int i = 0; i < values.size(); i++) {
             if (values.get(i).value().isExpiredAt(nowMillis)) {
-                return new Siblings(
-                        context,
-                        values.stream()
-                                .filter(sibling -> !sibling.value().isExpiredAt(nowMillis))
-                                .toList());
+                return without(sibling -> sibling.value().isExpiredAt(nowMillis));
             }
         }
         return this;
     }
 
     /**
-     * Hides the map entries that have expired by this time, and the markers and removals of an
-     * empty map. The result must never be stored or merged; see {@link MapExpiry}.
+     * Hides the map entries that have expired by this time, and the markers, removals and receipts
+     * of an empty map. The result must never be stored or merged; see {@link MapExpiry}.
      */
     public Siblings withoutExpiredEntries(long nowMillis) {
         if (!MapExpiry.hasMarkers(values) && !hasCounters()) {
             return this;
         }
         Siblings live = withoutEndedGenerations(MapExpiry.of(values).at(nowMillis));
-        return live.hasMapEntries()
-                ? live
-                : new Siblings(
-                        context,
-                        live.values.stream()
-                                .filter(sibling -> !sibling.value().isMapEntry())
-                                .toList());
-    }
-
-    /**
-     * The context and a map's expiry markers. The result must never be stored, and may be merged
-     * only with other such results.
-     */
-    public Siblings onlyExpiryMarkers() {
-        return new Siblings(context, MapExpiry.markersOf(values));
+        return live.hasMapEntries() ? live : live.without(sibling -> sibling.value().isMapEntry());
     }
 
     /**
@@ -412,7 +478,8 @@ public final class Siblings {
                         values.stream()
                                 .filter(sibling -> !expiry.hasExpired(sibling))
                                 .map(expiry::applyIfEnded)
-                                .toList())
+                                .toList(),
+                        finished)
                 : this;
     }
 
@@ -429,7 +496,8 @@ public final class Siblings {
                                 sibling.value().isExpiredAt(nowMillis)
                                         ? sibling.toExpiredTombstone()
                                         : mapExpiry.sealIfPassed(sibling, nowMillis))
-                        .toList());
+                        .toList(),
+                finished);
     }
 
     /**
@@ -456,58 +524,8 @@ public final class Siblings {
      */
     public Siblings visibleAt(long nowMillis, boolean lastWriteWins) {
         Siblings live = withoutExpiredEntries(nowMillis);
-        return (lastWriteWins ? live.onlyLastWritten() : live)
-                .withoutExpired(nowMillis)
-                .withoutExpiringDuplicates();
-    }
-
-    /**
-     * Repeated writes of an expiring value leave equal siblings. A reader sees only the one that
-     * expires last.
-     */
-    private Siblings withoutExpiringDuplicates() {
-        return values.size() < 2 || isLargeMap() || values.stream().noneMatch(Siblings::mayBeHidden)
-                ? this
-                : new Siblings(
-                        context,
-                        values.stream()
-                                .filter(sibling -> !hasLongerLivedDuplicate(sibling))
-                                .toList());
-    }
-
-    private static boolean mayBeHidden(Sibling sibling) {
-        return !sibling.isTombstone() && (sibling.value().hasExpiry() || sibling.isTouched());
-    }
-
-    private boolean hasLongerLivedDuplicate(Sibling sibling) {
-        return mayBeHidden(sibling)
-                && values.stream()
-                        .anyMatch(other ->
-                                BY_EXPIRY.compare(other, sibling) > 0
-                                        && hasContent(sibling, other.value()));
-    }
-
-    /** Whether the sibling holds this value, apart from the expiry times. */
-    private static boolean hasContent(Sibling sibling, Value value) {
-        return sibling.value() instanceof Content content
-                && content.expiringAt(value.expiresAtMillis()).equals(value);
-    }
-
-    /**
-     * Removes the copies of a value that no reader would see once it is written again, and keeps
-     * the context.
-     */
-    public Siblings withoutCopiesHiddenBy(Value value) {
-        if (nextExpiryMillis() == Value.NEVER) {
-            return this;
-        }
-        Predicate<Sibling> isHidden =
-                sibling ->
-                        sibling.value().hasExpiry()
-                                && hasContent(sibling, value)
-                                && (sibling.value().expiresAtMillis() <= value.expiresAtMillis()
-                                        || hasLongerLivedDuplicate(sibling));
-        return new Siblings(context, values.stream().filter(isHidden.negate()).toList());
+        return ExpiringCopies.withoutHidden(
+                (lastWriteWins ? live.onlyLastWritten() : live).withoutExpired(nowMillis));
     }
 
     /**
@@ -518,7 +536,8 @@ public final class Siblings {
         return !values.isEmpty()
                         && values.getFirst().value() instanceof Content first
                         && !first.isMapEntry()
-                        && values.stream().allMatch(sibling -> hasContent(sibling, first))
+                        && values.stream()
+                                .allMatch(sibling -> ExpiringCopies.hasContent(sibling, first))
                 ? first.expiringAt(expiresAtMillis)
                 : null;
     }
@@ -538,13 +557,14 @@ public final class Siblings {
             boolean isTouched =
                     !sibling.value().isExpiredAt(nowMillis)
                             && visible.values.stream()
-                                    .anyMatch(shown -> hasContent(sibling, shown.value()));
+                                    .anyMatch(shown ->
+                                            ExpiringCopies.hasContent(sibling, shown.value()));
             if (isTouched && !sibling.canBeTouched()) {
                 return null;
             }
             touched.add(isTouched ? sibling.touched(expiresAtMillis) : sibling);
         }
-        return new Siblings(context, List.copyOf(touched));
+        return new Siblings(context, List.copyOf(touched), finished);
     }
 
     /**
@@ -576,7 +596,7 @@ public final class Siblings {
      */
     public Siblings withPrunedContext(CausalContext entries) {
         CausalContext pruned = prunableEntries().commonEntries(entries);
-        return pruned.isEmpty() ? this : new Siblings(context.without(pruned), values);
+        return pruned.isEmpty() ? this : new Siblings(context.without(pruned), values, finished);
     }
 
     /**
@@ -590,6 +610,10 @@ public final class Siblings {
     /** The concurrent values, including tombstones, sorted by dot. */
     public List<Sibling> values() {
         return values;
+    }
+
+    public FinishedWrites finished() {
+        return finished;
     }
 
     /**
@@ -628,7 +652,8 @@ public final class Siblings {
     public boolean equals(Object other) {
         return other instanceof Siblings that
                 && context.equals(that.context)
-                && values.equals(that.values);
+                && values.equals(that.values)
+                && finished.equals(that.finished);
     }
 
     @Override
@@ -638,6 +663,6 @@ public final class Siblings {
 
     @Override
     public String toString() {
-        return values + " " + context;
+        return values + " " + context + (finished.isEmpty() ? "" : " " + finished);
     }
 }

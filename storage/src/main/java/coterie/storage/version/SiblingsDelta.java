@@ -56,7 +56,7 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
             if (!sibling.isTombstone()
                     && !sibling.value().isCounterTotal()
                     && !sibling.value().isExpiryMarker()
-                    && !sibling.value().isCounterRemoval()
+                    && !sibling.value().outlivesMap()
                     && isKnown.test(sibling)) {
                 omittedBytes += sibling.value().sizeBytes();
                 omitted.set(i);
@@ -71,12 +71,17 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
         return omittedBytes < MIN_OMITTED_BYTES
                 ? null
                 : new SiblingsDelta(
-                        new Siblings(siblings.context(), List.copyOf(partialSiblings)), omitted);
+                        new Siblings(
+                                siblings.context(),
+                                List.copyOf(partialSiblings),
+                                siblings.finished()),
+                        omitted);
     }
 
     /**
      * Takes the omitted values from the receiver's siblings, or returns null if it lacks one. A
-     * value that the receiver has already superseded is left out, as merging would drop it.
+     * value that the receiver has already superseded is left out, as merging would drop it. If it
+     * is touched, a tombstone takes its place, because its successor may have kept its expiry.
      */
     @Override
     public @Nullable Siblings fillInOmittedValues(Siblings local) {
@@ -102,9 +107,12 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
                 values.add(withTouchOf(sibling, localValues.get(localIndex)));
             } else if (!local.context().covers(sibling.dot())) {
                 return null;
+            } else if (sibling.isTouched()) {
+                values.add(sibling.toExpiredTombstone());
             }
         }
-        return new Siblings(partialSiblings.context(), List.copyOf(values));
+        return new Siblings(
+                partialSiblings.context(), List.copyOf(values), partialSiblings.finished());
     }
 
     private static Sibling withTouchOf(Sibling source, Sibling target) {
@@ -114,7 +122,8 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
                         target.writtenAtMillis(),
                         ((Content) target.value()).expiringAt(source.value().expiresAtMillis()),
                         source.touchRevision(),
-                        target.tag())
+                        target.tag(),
+                        source.lineage())
                 : target;
     }
 

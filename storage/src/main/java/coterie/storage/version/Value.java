@@ -66,9 +66,22 @@ public sealed interface Value permits Content, Tombstone {
         return false;
     }
 
+    /** Whether this map entry holds {@link Receipt}s or the ids of removed increments. */
+    default boolean isReceiptBlock() {
+        return false;
+    }
+
+    /**
+     * Whether this map entry records the map's past, and so stays when the map is deleted or
+     * expires.
+     */
+    default boolean outlivesMap() {
+        return isCounterRemoval() || isReceiptBlock();
+    }
+
     /** Whether this map entry is part of a field. */
     default boolean isFieldEntry() {
-        return isMapEntry() && !isExpiryMarker() && !isCounterRemoval();
+        return isMapEntry() && !isExpiryMarker() && !outlivesMap();
     }
 
     /** How often other counter totals have been folded into this value. */

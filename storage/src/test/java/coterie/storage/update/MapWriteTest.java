@@ -103,42 +103,72 @@ class MapWriteTest {
     }
 
     @Test
-    void clientContextLimitsRemovalOfSetElementsButNotOfCounters() {
-        a.update(adding(MapEntry.element("n", "seen"), MapEntry.counter("n", "", 1)));
-        CausalContext context = a.siblings().context();
-        a.update(adding(MapEntry.element("n", "later"), MapEntry.counter("n", "", 1)));
+    void clientContextLimitsTheRemovalOfElementsAndIncrements() {
+        a.update(adding(MapEntry.element("n", "seen"), MapEntry.counter("n", "", 5)));
+        Siblings seen = a.siblings();
+        a.update(adding(MapEntry.element("n", "later"), MapEntry.counter("n", "", 3)));
 
-        a.update(clearing("n"), a.siblings(), context);
+        a.updateAfterReading(clearing("n"), seen);
 
         assertThat(a.view().sets()).isEqualTo(Map.of("n", Set.of("later")));
-        assertThat(a.view().counters()).isEmpty();
+        assertThat(a.counterValue()).isEqualTo(3);
     }
 
     @Test
-    void aDeleteKeepsTheSubtotalsOfWhichItsContextHasSeenNothing() {
-        a.increment("", 1);
+    void removalFailsIfItsContextDoesNotSayHowMuchOfAGrownCounterItSaw() {
+        a.increment("", 5);
         CausalContext context = a.siblings().context();
+        a.increment("", 3);
+
+        assertThat(a.update(clearing("n"), a.siblings(), context))
+                .isEqualTo(Change.CounterChanged.COUNTER_CHANGED);
+        assertThat(a.write(Tombstone.TOMBSTONE, context))
+                .isEqualTo(Change.CounterChanged.COUNTER_CHANGED);
+        assertThat(a.counterValue()).isEqualTo(8);
+    }
+
+    @Test
+    void collectorOfABusyCounterLeavesOneRemoval() {
+        long collected = 0;
+        for (int i = 1; i <= 10; i++) {
+            a.increment("", i);
+            Siblings seen = a.siblings();
+            collected += a.counterValue();
+            a.increment("", 100);
+            a.updateAfterReading(clearing("n"), seen);
+        }
+
+        assertThat(collected + a.counterValue()).isEqualTo(1_055);
+        assertThat(EntryCounts.of(a.siblings().values()).removals()).isOne();
+    }
+
+    @Test
+    void aDeleteKeepsTheIncrementsThatItsContextHasNotSeen() {
+        a.increment("", 1);
+        Siblings seen = a.siblings();
         a.increment("", 2);
         a.increment("id", 4);
         b.increment("", 8);
         mergeAll(a, b);
 
-        b.write(Tombstone.TOMBSTONE, context);
+        b.deleteAfterReading(seen);
 
-        assertThat(b.counterValue()).isEqualTo(12);
+        assertThat(b.counterValue()).isEqualTo(14);
     }
 
     @Test
-    void aDeleteRemovesAFoldedTotalThatIncludesWhatItsContextHasSeen() {
+    void aDeleteFailsIfAFoldHasMixedWhatItsContextSawWithMore() {
         b.increment("seen", 1_000);
-        CausalContext context = b.siblings().context();
+        Siblings seen = b.siblings();
         a.increment("unseen", 1);
         mergeAll(a, b);
         a.foldAll();
 
-        a.write(Tombstone.TOMBSTONE, context);
-
-        assertThat(a.siblings().isAbsent()).isTrue();
+        assertThat(a.deleteAfterReading(seen)).isEqualTo(Change.CounterChanged.COUNTER_CHANGED);
+        Siblings folded = a.siblings();
+        a.increment("", 2);
+        a.deleteAfterReading(folded);
+        assertThat(a.counterValue()).isEqualTo(2);
     }
 
     @Test

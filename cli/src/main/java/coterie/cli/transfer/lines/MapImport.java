@@ -138,8 +138,7 @@ public final class MapImport {
         if (needsTooManyUpdates()) {
             throw new ProblemException("bad-line: a counter exceeds " + MAX_COUNTER_BITS + " bits");
         }
-        // Another import may have created the counters since the read.
-        Set<String> cleared = new LinkedHashSet<>(counters.keySet());
+        Set<String> cleared = new LinkedHashSet<>();
         existing.forEach(map -> cleared.addAll(new MapImport(map).fields));
         update.put("clear", cleared);
         for (int step = 0; step == 0 || !counters.isEmpty(); step++) {
@@ -151,9 +150,7 @@ public final class MapImport {
             } else if (existing.stream().anyMatch(ExportLine.ImportValue::expires)) {
                 headers.put("Coterie-TTL", "none");
             }
-            headers.put(
-                    ApiClient.REQUEST_ID_HEADER,
-                    requestId(step, step == 0 && !existing.isEmpty() ? context : null));
+            headers.put(ApiClient.REQUEST_ID_HEADER, requestId(step, context));
             send(target.client(), path, headers);
             update.clear();
         }
@@ -164,11 +161,13 @@ public final class MapImport {
      * concurrent imports apply their increments only once. The id is short, because each counter
      * stores it.
      *
-     * @param replacedContext the context of the map that this step clears, or null
+     * @param context the context of the key before the import, or null. After a delete it is
+     *     another one, so the same import then has another id
      */
-    private String requestId(int step, @Nullable String replacedContext) {
+    private String requestId(int step, @Nullable String context) {
         return Long.toUnsignedString(
-                RequestId.hash(step + " " + replacedContext, json).getLong(), Character.MAX_RADIX);
+                RequestId.hash(step + " " + context + " " + expiresAt, json).getLong(),
+                Character.MAX_RADIX);
     }
 
     private void send(ApiClient api, String path, Map<String, String> headers) {

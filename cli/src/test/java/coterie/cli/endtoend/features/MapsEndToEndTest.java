@@ -504,8 +504,8 @@ class MapsEndToEndTest {
                 Coterie smallClient = small.client()) {
             BlockingMapBucket maps = smallClient.maps("busy").blocking();
             small.awaitClusterId();
-            // The space of 5 KiB holds about 335 ids.
-            IntStream.range(0, 290)
+            // The space of 5 KiB holds about 185 ids.
+            IntStream.range(0, 160)
                     .forEach(_ -> maps.update("k", map -> map.increment("n", 1).once()));
             await("status warns", () -> small.run(0, "status").out().contains("bucket 'busy'"));
 

@@ -160,12 +160,18 @@ final class TransactionCoordinator {
             Map<Key, StrongOutcome> failures,
             Runnable onDone) {
         Key key = part.key();
-        Intent intent = new Intent(request.id(), openRecord.record().attempt(), part.newValue());
+        Intent intent =
+                new Intent(
+                        request.id(),
+                        openRecord.record().attempt(),
+                        part.newValue(),
+                        part.secret());
         Runnable retry = () -> acquire(openRecord, part, failures, onDone);
         scope.send(
                 key,
                 new StrongRequest.PlaceIntent(intent, part.condition(), isAwaited(part)),
-                request.fencingToken(),
+                // A key that has seen a fencing token is never purged, and no lock guards a record.
+                key.bucket().equals(OnceRecords.BUCKET) ? null : request.fencingToken(),
                 outcome -> {
                     Runnable recordFailure =
                             () -> {

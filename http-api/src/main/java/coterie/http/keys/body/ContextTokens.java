@@ -1,11 +1,13 @@
 package coterie.http.keys.body;
 
+import coterie.cluster.api.ReadOutcome;
 import coterie.http.protocol.RequestRejectedException;
 import coterie.ring.Key;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
+import coterie.storage.update.Observation;
 import coterie.storage.version.CausalContext;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Format 1 holds only the context. Format 2, for last-write-wins buckets, precedes it with eight
  * bytes: the greatest write time on which the response was based. Every bucket accepts both
- * formats, because its conflict policy may change while a client holds a token.
+ * formats, because its conflict policy may change while a client holds a token. Formats 3 and 4 are
+ * like 1 and 2, with an {@link Observation} after the context.
  */
 public final class ContextTokens {
 
@@ -39,7 +42,10 @@ public final class ContextTokens {
 
     private static final byte FORMAT_PLAIN = 1;
     private static final byte FORMAT_WITH_WRITE_TIME = 2;
+    private static final byte WITH_OBSERVATION = 2;
     private static final int CHECKSUM_BYTES = 8;
+    private static final int TYPICAL_DOT_BYTES = 16;
+    private static final int TYPICAL_EXTRA_BYTES = 40;
 
     private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
     private static final Base64.Decoder DECODER = Base64.getUrlDecoder();
@@ -53,20 +59,39 @@ public final class ContextTokens {
      * @param latestMillis their greatest write time in milliseconds since 1970, or null if the
      *     token has none
      */
-    public record ClientContext(CausalContext context, @Nullable Long latestMillis) {}
+    public record ClientContext(
+            CausalContext context, @Nullable Long latestMillis, Observation observed) {}
+
+    /** Encodes the context of a read. */
+    public static String encode(Key key, ReadOutcome.Read read) {
+        return encode(key, read.siblings().context(), read.latestWriteMillis(), read.observed());
+    }
+
+    public static String encode(Key key, CausalContext context, @Nullable Long latestWriteMillis) {
+        return encode(key, context, latestWriteMillis, Observation.NONE);
+    }
 
     /**
      * Encodes a context as a token that is bound to this key.
      *
      * @param latestWriteMillis the greatest write time in the context, or null to omit it
      */
-    public static String encode(Key key, CausalContext context, @Nullable Long latestWriteMillis) {
-        Output output = new Output();
-        output.u8(latestWriteMillis == null ? FORMAT_PLAIN : FORMAT_WITH_WRITE_TIME);
+    public static String encode(
+            Key key,
+            CausalContext context,
+            @Nullable Long latestWriteMillis,
+            Observation observed) {
+        Output output = new Output(TYPICAL_EXTRA_BYTES + TYPICAL_DOT_BYTES * context.size());
+        output.u8(
+                (latestWriteMillis == null ? FORMAT_PLAIN : FORMAT_WITH_WRITE_TIME)
+                        + (observed.isEmpty() ? 0 : WITH_OBSERVATION));
         if (latestWriteMillis != null) {
             output.u64(latestWriteMillis);
         }
         VersionCodec.encode(output, context);
+        if (!observed.isEmpty()) {
+            observed.encode(output);
+        }
         output.u64(checksum(output.array(), output.size(), key));
         return ENCODER.encodeToString(output.toBytes());
     }
@@ -90,7 +115,9 @@ public final class ContextTokens {
         if (payloadLength < 1) {
             throw new IllegalArgumentException("is too short: truncated");
         }
-        if (bytes[0] != FORMAT_PLAIN && bytes[0] != FORMAT_WITH_WRITE_TIME) {
+        boolean hasObservation = bytes[0] > FORMAT_WITH_WRITE_TIME;
+        int format = bytes[0] - (hasObservation ? WITH_OBSERVATION : 0);
+        if (format != FORMAT_PLAIN && format != FORMAT_WITH_WRITE_TIME) {
             throw new IllegalArgumentException("has the unknown format " + bytes[0]);
         }
         if (ByteBuffer.wrap(bytes).getLong(payloadLength) != checksum(bytes, payloadLength, key)) {
@@ -99,12 +126,13 @@ public final class ContextTokens {
         }
         try {
             Input input = new Input(bytes, 1, payloadLength - 1);
-            Long latestWriteMillis = bytes[0] == FORMAT_WITH_WRITE_TIME ? input.u64() : null;
+            Long latestWriteMillis = format == FORMAT_WITH_WRITE_TIME ? input.u64() : null;
             CausalContext context = VersionCodec.decodeContext(input);
+            Observation observed = hasObservation ? Observation.decode(input) : Observation.NONE;
             if (input.remaining() > 0) {
                 throw new IllegalArgumentException("has trailing bytes");
             }
-            return new ClientContext(context, latestWriteMillis);
+            return new ClientContext(context, latestWriteMillis, observed);
         } catch (MalformedException e) {
             throw new IllegalArgumentException("is malformed: " + e.getMessage(), e);
         }
@@ -129,13 +157,14 @@ public final class ContextTokens {
     }
 
     private static long checksum(byte[] bytes, int length, Key key) {
-        return ((long) checksum(new CRC32C(), bytes, length, key) << Integer.SIZE)
-                | (checksum(new CRC32(), bytes, length, key) & 0xFFFF_FFFFL);
+        byte[] bucket = key.bucket().getBytes(StandardCharsets.US_ASCII);
+        return ((long) checksum(new CRC32C(), bytes, length, bucket, key) << Integer.SIZE)
+                | (checksum(new CRC32(), bytes, length, bucket, key) & 0xFFFF_FFFFL);
     }
 
-    private static int checksum(Checksum sum, byte[] bytes, int length, Key key) {
+    private static int checksum(Checksum sum, byte[] bytes, int length, byte[] bucket, Key key) {
         sum.update(bytes, 0, length);
-        sum.update(key.bucket().getBytes(StandardCharsets.US_ASCII));
+        sum.update(bucket);
         sum.update(0);
         sum.update(key.bytes());
         return (int) sum.getValue();

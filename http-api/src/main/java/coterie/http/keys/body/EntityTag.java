@@ -1,5 +1,7 @@
 package coterie.http.keys.body;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import coterie.ring.Key;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -20,7 +22,7 @@ import java.util.List;
  */
 public final class EntityTag {
 
-    private static final char[] HEX = "0123456789abcdef".toCharArray();
+    private static final byte[] HEX = "0123456789abcdef".getBytes(ISO_8859_1);
 
     private long highLane = 0x9E3779B97F4A7C15L;
     private long lowLane = 0xC2B2AE3D27D4EB4FL;
@@ -75,13 +77,13 @@ public final class EntityTag {
     }
 
     private String text() {
-        char[] chars = new char[34];
+        byte[] chars = new byte[34];
         chars[0] = '"';
         for (int i = 0; i < 16; i++) {
             chars[1 + i] = HEX[(int) (highLane >>> (60 - 4 * i)) & 0xF];
             chars[17 + i] = HEX[(int) (lowLane >>> (60 - 4 * i)) & 0xF];
         }
         chars[33] = '"';
-        return new String(chars);
+        return new String(chars, ISO_8859_1);
     }
 }

@@ -96,6 +96,12 @@ public final class KeyEntry {
     /** The entry as a part of a transaction. */
     Part toTransactionPart(ToLongBiFunction<Expiry, String> resolveExpiry) {
         Key key = strongKey();
+        if (expiry().equals(Expiry.KEEP)) {
+            throw invalid(
+                    "ttl",
+                    "keep",
+                    "a duration or none; to keep an expiry, repeat the expiresAt of the version that was read");
+        }
         return new Part(
                 key,
                 condition(),

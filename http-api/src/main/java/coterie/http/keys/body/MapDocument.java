@@ -38,7 +38,7 @@ public final class MapDocument {
         Dot lowestDot = null;
         long latestMillis = Long.MIN_VALUE;
         for (Sibling sibling : siblings.values()) {
-            if (sibling.value().isCounterRemoval()) {
+            if (sibling.value().outlivesMap()) {
                 continue;
             }
             if (sibling.value().isMapEntry()) {

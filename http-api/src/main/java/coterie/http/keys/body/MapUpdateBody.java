@@ -7,9 +7,12 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.RequestRejectedException;
+import coterie.ring.KeyHash;
+import coterie.storage.map.IdBlock;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapUpdateCodec;
+import coterie.storage.version.Receipt;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -58,10 +61,12 @@ public final class MapUpdateBody {
     /**
      * Parses an update of a map.
      *
+     * @param expiryAsSent the client's text for the expiry, which is part of what the id stands for
      * @param maxBytes the maximum size of the map
      * @throws RequestRejectedException naming what is wrong
      */
-    public static MapUpdate parse(byte[] json, @Nullable String requestId, int maxBytes) {
+    public static MapUpdate parse(
+            byte[] json, @Nullable String requestId, String expiryAsSent, int maxBytes) {
         try (JsonParser parser = Json.FACTORY.createParser(json)) {
             MapUpdateBody body = new MapUpdateBody(parser, requestId == null ? "" : requestId);
             parser.nextToken();
@@ -76,13 +81,45 @@ public final class MapUpdateBody {
             }
             return MapUpdateCodec.withEncodedRemovals(
                     new MapUpdate(
-                            List.copyOf(body.added.values()),
-                            body.removed,
-                            body.cleared,
-                            maxBytes));
+                                    List.copyOf(body.added.values()),
+                                    body.removed,
+                                    body.cleared,
+                                    maxBytes)
+                            .withReceipt(requestId == null ? null : body.receipt(expiryAsSent)));
         } catch (IOException e) {
             throw Json.notJson(e);
         }
+    }
+
+    /** The digest is a sum, so that the order of the changes does not matter. */
+    private Receipt receipt(String expiryAsSent) {
+        long digest = hash("expiry", expiryAsSent);
+        for (MapEntry entry : added.values()) {
+            digest +=
+                    hash(
+                            "add "
+                                    + entry.kind()
+                                    + entry.total()
+                                    + " "
+                                    + entry.field().length()
+                                    + " "
+                                    + entry.field(),
+                            entry.text());
+        }
+        for (MapEntry entry : removed) {
+            digest +=
+                    hash(
+                            "remove " + entry.kind() + entry.field().length() + " " + entry.field(),
+                            entry.text());
+        }
+        for (String field : cleared) {
+            digest += hash("clear", field);
+        }
+        return new Receipt(IdBlock.IdHash.of(requestId).high(), (int) digest);
+    }
+
+    private static long hash(String change, String text) {
+        return KeyHash.of(change.getBytes(UTF_8), text.getBytes(UTF_8));
     }
 
     /**

@@ -163,9 +163,7 @@ public final class ObjectDocument {
             JsonGenerator json)
             throws IOException {
         if (read != null) {
-            json.writeStringField(
-                    "context",
-                    ContextTokens.encode(key, read.siblings().context(), read.latestWriteMillis()));
+            json.writeStringField("context", ContextTokens.encode(key, read));
             writeSiblings(read.siblings(), isOneLine, json);
         } else if (found != null) {
             json.writeStringField("version", found.version().toString());
