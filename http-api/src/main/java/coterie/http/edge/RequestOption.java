@@ -61,6 +61,8 @@ public enum RequestOption {
     }
 
     /**
+     * Checks that the operation acts on every option of a request.
+     *
      * @throws RequestRejectedException if a header would have no effect on the operation
      */
     public static void rejectUnused(ApiOperation operation, MultiMap headers) {

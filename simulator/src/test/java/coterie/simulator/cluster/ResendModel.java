@@ -10,7 +10,7 @@ import coterie.storage.version.Content;
 import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
@@ -19,13 +19,13 @@ import java.util.TreeMap;
  *
  * @param fields a map's entries by their descriptions, or the plain values by their text
  */
-record ResendModel(SortedMap<String, String> fields, long expiresAtMillis) {
+record ResendModel(NavigableMap<String, String> fields, long expiresAtMillis) {
 
     static final ResendModel ABSENT = new ResendModel(new TreeMap<>(), Value.NEVER);
 
     /** The state that a read has returned. */
     static ResendModel of(Siblings siblings) {
-        SortedMap<String, String> fields = new TreeMap<>();
+        NavigableMap<String, String> fields = new TreeMap<>();
         long expiresAtMillis = MapExpiry.of(siblings.values()).expiresAtMillis();
         MapView map = MapView.of(siblings);
         map.counters().forEach((name, total) -> fields.put(name, total.toString()));
@@ -43,7 +43,7 @@ record ResendModel(SortedMap<String, String> fields, long expiresAtMillis) {
     ResendModel after(KeyWrite write, boolean keepsExpiry) {
         return switch (write) {
             case KeyWrite.Store(Content content) -> {
-                SortedMap<String, String> value = new TreeMap<>();
+                NavigableMap<String, String> value = new TreeMap<>();
                 value.put(new String(content.bytes(), UTF_8), "");
                 yield new ResendModel(
                         value,
@@ -59,7 +59,7 @@ record ResendModel(SortedMap<String, String> fields, long expiresAtMillis) {
     }
 
     private ResendModel after(MapUpdate update) {
-        SortedMap<String, String> changed = new TreeMap<>(fields);
+        NavigableMap<String, String> changed = new TreeMap<>(fields);
         update.removedFields().forEach(changed::remove);
         update.removed().forEach(entry -> changed.remove(entry.field() + entry.text()));
         for (MapEntry entry : update.added()) {

@@ -319,7 +319,7 @@ final class ResendWorkload {
             } else {
                 cluster.scheduler()
                         .after(2 * TIMEOUT_NANOS, "a client's timeout", () -> next.accept(null));
-                atAnyNode(node -> node.put(sent, next::accept), () -> next.accept(null));
+                atAnyNode(node -> node.put(sent, next), () -> next.accept(null));
             }
         }
 

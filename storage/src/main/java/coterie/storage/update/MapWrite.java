@@ -377,7 +377,7 @@ public record MapWrite(
                             : block.amountOf(increment.id);
             return increment == null || amount.isEmpty()
                     ? null
-                    : amount.getAsLong() == increment.amount;
+                    : (amount.getAsLong() == increment.amount);
         }
 
         private void visit(Sibling sibling, MapEntry entry) {

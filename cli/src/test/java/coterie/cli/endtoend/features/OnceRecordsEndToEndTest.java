@@ -7,6 +7,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.config.SettingSources;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -59,7 +60,7 @@ class OnceRecordsEndToEndTest {
     }
 
     private static String recordKey(int number) {
-        return "%064x".formatted(number);
+        return String.format(Locale.ROOT, "%064x", number);
     }
 
     private static ApiClient.ApiResponse update(

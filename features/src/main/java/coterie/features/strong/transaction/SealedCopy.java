@@ -76,13 +76,11 @@ record SealedCopy(Key source, ByteBuffer sealed, long expiresAtMillis) {
     /** Returns the value, or {@link #ERASED} if it was not sealed with this secret. */
     Content open(long secret) {
         try {
-            Input in =
-                    new Input(
-                            cipher(Cipher.DECRYPT_MODE, secret, sealed.getLong(0))
-                                    .doFinal(
-                                            sealed.array(),
-                                            Long.BYTES,
-                                            sealed.limit() - Long.BYTES));
+            ByteBuffer ciphertext = sealed.duplicate();
+            ByteBuffer plain =
+                    ByteBuffer.allocate(sealed.limit() - Long.BYTES - TAG_BITS / Byte.SIZE);
+            cipher(Cipher.DECRYPT_MODE, secret, ciphertext.getLong()).doFinal(ciphertext, plain);
+            Input in = new Input(plain.array());
             return new Content(in.text(), in.bytes(in.remaining()), expiresAtMillis);
         } catch (AEADBadTagException | MalformedException _) {
             return ERASED.expiringAt(expiresAtMillis);
