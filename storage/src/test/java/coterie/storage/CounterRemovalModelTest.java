@@ -87,6 +87,10 @@ class CounterRemovalModelTest {
         private final List<Replica> replicas =
                 List.of(new Replica(1), new Replica(2), new Replica(3));
         private final List<State> sent = new ArrayList<>();
+
+        /** No message outlasts a purge proof, but a client's context can. */
+        private final List<State> readBeforeFold = new ArrayList<>();
+
         private int increments;
 
         Model(SplittableRandom random) {
@@ -123,12 +127,22 @@ class CounterRemovalModelTest {
             return sent.get(sent.size() - 1 - random.nextInt(range));
         }
 
+        /** Returns what a client has read, which the replica has too. */
+        private State anyRead(Replica replica) {
+            if (!readBeforeFold.isEmpty() && random.nextInt(3) == 0) {
+                return readBeforeFold.get(random.nextInt(readBeforeFold.size()));
+            }
+            State read = anySent();
+            replica.merge(read);
+            return read;
+        }
+
         private @Nullable Change step(Replica replica) {
             switch (random.nextInt(40)) {
                 case 0, 1 -> {
-                    return clear(replica, anySent());
+                    return clear(replica, anyRead(replica));
                 }
-                case 2, 3 -> delete(replica, anySent());
+                case 2, 3 -> delete(replica, anyRead(replica));
                 case 4 -> {
                     replica.store.write(Tombstone.TOMBSTONE, null);
                     replica.removed = replica.known;
@@ -171,12 +185,11 @@ class CounterRemovalModelTest {
         }
 
         private Change clear(Replica replica, State read) {
-            replica.merge(read);
             boolean hasContext = random.nextBoolean();
             Change change =
                     hasContext
                             ? replica.store.updateAfterReading(clearing("n"), read.siblings)
-                            : replica.store.update(clearing("n"), read.siblings, null);
+                            : replica.store.update(clearing("n"));
             if (change instanceof Change.Store) {
                 replica.removed |= hasContext ? read.known : replica.known;
             }
@@ -184,7 +197,6 @@ class CounterRemovalModelTest {
         }
 
         private void delete(Replica replica, State read) {
-            replica.merge(read);
             if (replica.store.deleteAfterReading(read.siblings) instanceof Change.Store) {
                 replica.removed |= read.known;
             }
@@ -199,6 +211,13 @@ class CounterRemovalModelTest {
 
         /** Healing stands for the purge proof. The fold itself spreads like any other change. */
         private void fold() {
+            // Time passes, so that no replica extends a block that it has listed.
+            for (Replica replica : replicas) {
+                replica.store.clusterMillis += 2 * CounterFolding.RETRY_WINDOW_MILLIS;
+                replica.store.wallMillis = replica.store.clusterMillis;
+            }
+            readBeforeFold.clear();
+            readBeforeFold.addAll(sent);
             List<CounterSubtotalVersion> listed = new ArrayList<>(candidates(replicas.getFirst()));
             replicas.forEach(replica -> listed.retainAll(candidates(replica)));
             MapReplica first = replicas.getFirst().store;
@@ -210,12 +229,13 @@ class CounterRemovalModelTest {
                                     first.siblings(), listed, listedContext),
                             Long.MAX_VALUE));
             replicas.getFirst().check();
+            if (random.nextBoolean()) {
+                delete(replicas.getLast(), anyRead(replicas.getLast()));
+            }
         }
 
-        /** Time passes, so that no replica extends a block that it has listed. */
         private static List<CounterSubtotalVersion> candidates(Replica replica) {
             MapReplica store = replica.store;
-            store.clusterMillis += 2 * CounterFolding.RETRY_WINDOW_MILLIS;
             return CounterFolding.listCandidates(
                     store.siblings(), store.actor(), store.clusterMillis);
         }

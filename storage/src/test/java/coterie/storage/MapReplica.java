@@ -39,7 +39,7 @@ public final class MapReplica implements DotSource {
 
     RecordLookup current = RecordLookup.Missing.MISSING;
     public long wallMillis = NOW_MILLIS;
-    long clusterMillis = NOW_MILLIS;
+    public long clusterMillis = NOW_MILLIS;
     int maxSingleIds = 256;
     private long incarnation;
     private long counter;

@@ -148,7 +148,7 @@ public final class CounterFolding {
     }
 
     /**
-     * The totals that this replica will not increase, and whose requests can no longer be retried.
+     * The totals that this replica will not increase, and that are {@link #isOldEnough old enough}.
      * Sealed expiry markers, removals and old receipts are listed too.
      *
      * @param localActor the replica's actor for the key
@@ -159,7 +159,7 @@ public final class CounterFolding {
         List<CounterSubtotalVersion> candidates = new ArrayList<>();
         for (Sibling sibling : siblings.values()) {
             if (sibling.value().isCounterRemoval()
-                    || (sibling.value().isReceiptBlock() && !mayBeRetried(sibling, clusterMillis))
+                    || (sibling.value().isReceiptBlock() && isOldEnough(sibling, clusterMillis))
                     || (sibling.value().isExpiryMarker() && sibling.value().revision() > 0)) {
                 candidates.add(CounterSubtotalVersion.of(sibling));
             }
@@ -171,15 +171,19 @@ public final class CounterFolding {
                     !hasIds
                             && sibling.value().revision() == 0
                             && sibling.dot().actor().equals(localActor);
-            if (!mayGrow && !(hasIds && mayBeRetried(sibling, clusterMillis))) {
+            if (!mayGrow && isOldEnough(sibling, clusterMillis)) {
                 candidates.add(CounterSubtotalVersion.of(sibling));
             }
         }
         return candidates;
     }
 
-    static boolean mayBeRetried(Sibling withIds, long clusterMillis) {
-        return withIds.writtenAtMillis() + RETRY_WINDOW_MILLIS >= clusterMillis;
+    /**
+     * Whether a fold may take a total or a receipt. Until then, its requests can be retried, and a
+     * removal can tell its increments from earlier ones.
+     */
+    static boolean isOldEnough(Sibling sibling, long clusterMillis) {
+        return sibling.writtenAtMillis() + RETRY_WINDOW_MILLIS < clusterMillis;
     }
 
     /**

@@ -68,7 +68,7 @@ public final class MapReceipts {
         return 2 * (counts.idBytes() + counts.receiptBytes()) <= space.maxBytes()
                 ? List.of()
                 : allIn(siblings).stream()
-                        .filter(block -> !CounterFolding.mayBeRetried(block, nowMillis))
+                        .filter(block -> CounterFolding.isOldEnough(block, nowMillis))
                         .toList();
     }
 

@@ -72,7 +72,7 @@ public record SeenCounters(SortedMap<Long, BigInteger> shares, long folds) {
      *     cannot be told apart
      */
     public CounterRemovals.@Nullable Plan plan(
-            List<Sibling> totals, CausalContext context, Siblings live) {
+            List<Sibling> totals, CausalContext context, Siblings live, long nowMillis) {
         CounterRemovals.Plan plan = new CounterRemovals.Plan();
         boolean mayHaveMissedFold =
                 !context.covers(live.context())
@@ -101,6 +101,13 @@ public record SeenCounters(SortedMap<Long, BigInteger> shares, long folds) {
                 plan.removePart(share, new CounterRemoval(share.share(), seenCounter, seen));
             }
         }
-        return plan;
+        // Another replica may be folding an old total that the read has missed into one that it has
+        // seen. Removing the latter would then remove both.
+        boolean mayBeFolding =
+                totals.stream()
+                        .anyMatch(total ->
+                                !context.covers(total.dot())
+                                        && CounterFolding.isOldEnough(total, nowMillis));
+        return mayBeFolding && !plan.isEmpty() ? null : plan;
     }
 }

@@ -346,11 +346,13 @@ public record MapWrite(
             }
             CounterRemovals.Plan plan =
                     context == null || clearedTotals.isEmpty()
-                            ? seenCounters.plan(clearedTotals, existing.context(), existing)
+                            ? seenCounters.plan(
+                                    clearedTotals, existing.context(), existing, nowMillis())
                             : seenCounters.plan(
                                     clearedTotals,
                                     context,
-                                    existing.withoutExpiredEntries(nowMillis()));
+                                    existing.withoutExpiredEntries(nowMillis()),
+                                    nowMillis());
             if (plan == null) {
                 return Change.CounterChanged.COUNTER_CHANGED;
             }

@@ -35,7 +35,8 @@ public record RemovalPolicy(boolean mayReadFirst) {
         return seen.plan(
                 totals,
                 superseded,
-                totals.isEmpty() ? before : before.withoutExpiredEntries(nowMillis));
+                totals.isEmpty() ? before : before.withoutExpiredEntries(nowMillis),
+                nowMillis);
     }
 
     /**

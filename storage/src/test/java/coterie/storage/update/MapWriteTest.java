@@ -172,6 +172,22 @@ class MapWriteTest {
     }
 
     @Test
+    void aRemovalFailsIfAConcurrentFoldMayMixWhatItsContextSawWithMore() {
+        a.increment("seen", 1_000);
+        Siblings seen = a.siblings();
+        a.increment("unseen", 1);
+        mergeAll(a, b);
+        b.wallMillis += CounterFolding.RETRY_WINDOW_MILLIS + 1;
+        b.clusterMillis = b.wallMillis;
+        a.foldAll();
+
+        assertThat(List.of(b.deleteAfterReading(seen), b.updateAfterReading(clearing("n"), seen)))
+                .containsOnly(Change.CounterChanged.COUNTER_CHANGED);
+        mergeAll(a, b);
+        assertThat(b.counterValue()).isEqualTo(1_001);
+    }
+
+    @Test
     void theOldestIdleRemovalsGiveWayAtTheLimit() {
         a.increment("", 1_000);
         b.merge(a.siblings());
