@@ -46,7 +46,6 @@ import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.ReadinessGate;
-import coterie.http.edge.RequestOption;
 import coterie.http.edge.RouterBuilder;
 import coterie.http.keys.BatchRoute;
 import coterie.http.keys.ChangesRoute;
@@ -156,7 +155,7 @@ final class RouteTable {
                 on(
                         PUT,
                         ApiOperation.RESTORE,
-                        withOptionsOf(ApiOperation.DELETE, whenReady(keys::restore))));
+                        whenReady(keys::restore).withOptionsOf(ApiOperation.DELETE)));
         routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whenReady(keys::get)));
         routes.at(
                 "/v1/kv/{bucket}",
@@ -199,7 +198,7 @@ final class RouteTable {
         routes.at("/v1/strong-json/{bucket}/{key}", on(PUT, STRONG_PUT, whenReady(strong::put)));
         routes.at(
                 "/v1/strong-restore/{bucket}/{key}",
-                on(PUT, ApiOperation.RESTORE, withOptionsOf(STRONG_PUT, whenReady(restores::put))));
+                on(PUT, ApiOperation.RESTORE, whenReady(restores::put).withOptionsOf(STRONG_PUT)));
         routes.at(
                 "/v1/strong/{bucket}",
                 onGetOrHead(LIST, whenReady(strong::list)),
@@ -427,15 +426,6 @@ final class RouteTable {
             gate.requireOpen(exchange);
             endpoint.serve(exchange, target);
         });
-    }
-
-    /** Wraps an endpoint that takes fewer options than the other routes of its operation. */
-    private static RouterBuilder.Endpoint withOptionsOf(
-            ApiOperation operation, RouterBuilder.Endpoint endpoint) {
-        return (exchange, target) -> {
-            RequestOption.rejectUnused(operation, exchange.headers());
-            endpoint.serve(exchange, target);
-        };
     }
 
     /** Wraps an endpoint that accepts no query parameters. */

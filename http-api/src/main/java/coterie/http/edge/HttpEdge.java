@@ -237,9 +237,11 @@ public final class HttpEdge {
                         api.serve(exchange, host == null ? request.authority().toString() : host);
                     }
                 };
-        HttpExchange exchange = new HttpExchange(request, api.operation(request), sinks);
+        ApiOperation operation = api.operation(request);
+        HttpExchange exchange = new HttpExchange(request, operation, sinks);
         exchange.formatErrorsWith(api::reject);
-        exchange.runGuarded(() -> routes.filter().receive(exchange, endpoint));
+        exchange.runGuarded(
+                () -> routes.filter().receive(exchange, endpoint.withOptionsOf(operation)));
     }
 
     /**

@@ -57,7 +57,7 @@ public final class RequestFilter {
             exchange.framing().setConnectionClose();
         }
         unknownHeaders.reject(exchange.headers());
-        RequestOption.rejectUnused(exchange.telemetry().operation(), exchange.headers());
+
         if (exchange.telemetry().operation().requiredRole() == ApiOperation.RequiredRole.NONE) {
             endpoint.serve(exchange, target);
             return;

@@ -65,7 +65,7 @@ public enum RequestOption {
      *
      * @throws RequestRejectedException if a header would have no effect on the operation
      */
-    public static void rejectUnused(ApiOperation operation, MultiMap headers) {
+    static void rejectUnused(ApiOperation operation, MultiMap headers) {
         for (RequestOption option : ALL) {
             if (headers.contains(option.header) && !option.operations.contains(operation)) {
                 throw RequestRejectedException.badRequest(

@@ -44,6 +44,14 @@ public final class RouterBuilder {
     @FunctionalInterface
     public interface Endpoint {
         void serve(HttpExchange exchange, RequestTarget target);
+
+        /** Rejects the {@link RequestOption}s on which this operation does not act. */
+        default Endpoint withOptionsOf(ApiOperation operation) {
+            return (exchange, target) -> {
+                RequestOption.rejectUnused(operation, exchange.headers());
+                serve(exchange, target);
+            };
+        }
     }
 
     /** The endpoint for some methods of a path. */
@@ -104,9 +112,10 @@ public final class RouterBuilder {
     public void at(String path, MethodBinding... bindings) {
         Map<HttpMethod, Handler<RoutingContext>> handlers = new LinkedHashMap<>();
         for (MethodBinding binding : bindings) {
-            binding.methods()
-                    .forEach(method ->
-                            handlers.put(method, handler(binding.operation(), binding.endpoint())));
+            ApiOperation operation = binding.operation();
+            Handler<RoutingContext> handler =
+                    handler(operation, binding.endpoint().withOptionsOf(operation));
+            binding.methods().forEach(method -> handlers.put(method, handler));
         }
         String allow =
                 handlers.keySet().stream().map(HttpMethod::name).collect(Collectors.joining(", "));
