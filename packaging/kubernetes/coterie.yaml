@@ -5,7 +5,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: coterie}
 data:
-  # Pods of 0.9.0 cannot start without this key, during an upgrade or after a rollback. Later ones ignore it.
+  # The pod template of 0.10.0 refers to this key, and is in use during an upgrade or after a rollback.
   founding: "false"
   coterie.yaml: |
     secret-file: /run/coterie/secret
@@ -103,7 +103,6 @@ spec:
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
             - {name: PEER_DOMAIN, value: coterie-peers.$(POD_NAMESPACE).svc}
-            - {name: FOUNDING, valueFrom: {configMapKeyRef: {name: coterie, key: founding}}}
             - {name: COTERIE_CONFIG, value: /etc/coterie/coterie.yaml}
             - {name: COTERIE_ROOT_TOKEN_FILE, value: /run/coterie/root-token}
             # The setting dynamodb.key-file. It is here so that start.sh can drop it if the Secret lacks the key.

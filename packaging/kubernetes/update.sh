@@ -23,9 +23,9 @@ case $output in *"requests would fail"*) printf "warning: while %s restarts:\n%s
 # If no pod responds, the update goes on, because it may be what repairs them.
 for pod in $(kubectl "$@" get pods -l "app=$name" -o name); do
     case $(kubectl "$@" exec "$pod" -c coterie -- sh -c "$fetch_version" 2>/dev/null) in
-        *'"clusterVersion":"0.'[1-8]'"'* | *' 404')
-            echo "update.sh: the cluster version is below 0.9, so no pod was restarted." \
-                "If all pods run 0.9.0 or later, first run 'coterie upgrade --finalize'." \
+        *'"clusterVersion":"0.'[1-9]'"'* | *' 404')
+            echo "update.sh: the cluster version is below 0.10, so no pod was restarted." \
+                "If all pods run 0.10.0 or later, first run 'coterie upgrade --finalize'." \
                 "Otherwise upgrade with a full stop; see docs/upgrading.md." >&2
             exit 1
             ;;

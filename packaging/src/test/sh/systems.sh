@@ -100,7 +100,7 @@ END
 # The Debian package of the newest release, from the Git history.
 released() {
     git clone -q --shared --no-checkout "$root" released/clone
-    git -C released/clone checkout -q c2074e56
+    git -C released/clone checkout -q f15fdc110
     (cd released/clone && mvn -q -B -DskipTests -pl packaging -am package)
     mv released/clone/packaging/target/coterie_*_all.deb released
     rm -rf released/clone

@@ -197,7 +197,7 @@ public final class Canary {
 
     /**
      * Whether requests without headers use strict majorities. They do in a bucket without
-     * properties, once the upgrade to 0.10 is final. Otherwise the checked requests must name them.
+     * properties. Otherwise the checked requests must name them.
      */
     private boolean hasDefaultQuorums() {
         try {

@@ -7,12 +7,15 @@ import coterie.cluster.membership.BootstrapSnapshot;
 import coterie.cluster.membership.log.StoredLogSummary;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.migration.StoredMetadata;
 import coterie.cluster.paxos.PaxosLog;
 import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
 import coterie.consensus.Snapshot;
+import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.server.directory.MetadataLogFile;
 import coterie.server.directory.StartException;
@@ -32,6 +35,16 @@ public final class StoppedCluster {
 
     /** Creates the data directories n1, n2, … of an empty cluster at the previous version. */
     public static Path create(Path directory, int nodes) throws StartException, IOException {
+        return createAfter(
+                directory,
+                nodes,
+                new Command.Upgrade(ClusterVersion.PREVIOUS, Epoch.FIRST),
+                new Command.HintsDrained(Epoch.FIRST));
+    }
+
+    /** The same with the metadata that these commands make of a new log. */
+    public static Path createAfter(Path directory, int nodes, Command... commands)
+            throws StartException, IOException {
         createWithThisRelease(directory, nodes);
         for (int node = 1; node <= nodes; node++) {
             try (LockedDirectory locked = LockedDirectory.acquire(directory.resolve("n" + node))) {
@@ -44,9 +57,10 @@ public final class StoppedCluster {
                                                 log.state(),
                                                 new SecureRandom())
                                         .state());
-                Snapshot upgraded =
-                        BootstrapSnapshot.snapshot(
-                                state.upgradedTo(ClusterVersion.PREVIOUS), nodes);
+                for (Command command : commands) {
+                    state = StoredMetadata.apply(state, command).state();
+                }
+                Snapshot upgraded = BootstrapSnapshot.snapshot(state, nodes);
                 MetadataLogFile.initialize(
                         locked.metadataLogFile(),
                         new MetadataLogFile.Content(

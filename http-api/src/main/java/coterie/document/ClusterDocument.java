@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code /v1/cluster}: the members as one node sees them, and the ring change in progress.
  *
- * @param self the responding node; null in responses before version 0.10.0
- * @param formerMembers the ids that cannot be used again; null like {@code self}
+ * @param self the responding node
+ * @param formerMembers the ids that cannot be used again
  * @param dropping the members that still have to delete partitions that they no longer replicate
  * @param behind null unless a member has yet to catch up with a change that continued without it
  */
@@ -25,8 +25,8 @@ public record ClusterDocument(
         ChangeDocument.@Nullable InProgress change,
         List<String> dropping,
         List<Transfer> transfers,
-        @Nullable String self,
-        @Nullable List<String> formerMembers,
+        String self,
+        List<String> formerMembers,
         @JsonInclude(Include.NON_NULL) @Nullable Behind behind) {
 
     /**

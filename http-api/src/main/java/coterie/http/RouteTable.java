@@ -129,6 +129,7 @@ final class RouteTable {
         registerStrongKeyRoutes();
         registerLockRoutes();
         registerClusterRoutes();
+        registerTokenRoutes();
         registerNodeRoutes();
         registerBackupRoutes();
     }
@@ -263,14 +264,17 @@ final class RouteTable {
                         proposer,
                         dependencies.status(),
                         dependencies.repair());
-        routes.at("/v1/cluster/members/{id}", on(PATCH, ADMIN, whenReady(members::patch)));
-        routes.at("/v1/cluster/members/{id}/leave", on(POST, ADMIN, whenReady(members::leave)));
-        routes.at("/v1/cluster/members/{id}/remove", on(POST, ADMIN, whenReady(members::remove)));
-        routes.at("/v1/cluster/members/{id}/replace", on(POST, ADMIN, whenReady(members::replace)));
+        routes.at("/v1/cluster/members/{id}", on(PATCH, ADMIN, forMembership(members::patch)));
+        routes.at("/v1/cluster/members/{id}/leave", on(POST, ADMIN, forMembership(members::leave)));
+        routes.at(
+                "/v1/cluster/members/{id}/remove", on(POST, ADMIN, forMembership(members::remove)));
+        routes.at(
+                "/v1/cluster/members/{id}/replace",
+                on(POST, ADMIN, forMembership(members::replace)));
         routes.at("/v1/cluster/members/{id}/trust", on(POST, ADMIN, members::trustCopiedDirectory));
-        routes.at("/v1/cluster/cancel", on(POST, ADMIN, whenReady(members::cancel)));
-        routes.at("/v1/cluster/continue", on(POST, ADMIN, whenReady(members::continueWithout)));
-        routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, whenReady(members::acceptLoss)));
+        routes.at("/v1/cluster/cancel", on(POST, ADMIN, forMembership(members::cancel)));
+        routes.at("/v1/cluster/continue", on(POST, ADMIN, forMembership(members::continueWithout)));
+        routes.at("/v1/cluster/accept-loss", on(POST, ADMIN, forMembership(members::acceptLoss)));
         UpgradeRoutes upgrade =
                 new UpgradeRoutes(
                         dependencies.cluster(),
@@ -281,7 +285,9 @@ final class RouteTable {
                 "/v1/cluster/upgrade",
                 on(GET, STATUS, withoutQueryParameters(upgrade::get)),
                 on(POST, ADMIN, routing.inSameCluster(withoutQueryParameters(upgrade::makeFinal))));
+    }
 
+    private void registerTokenRoutes() {
         TokenRoutes tokens =
                 new TokenRoutes(dependencies.cluster(), proposer, dependencies.access());
         routes.at("/v1/caller", on(GET, STATUS, withoutQueryParameters(TokenRoutes::caller)));
@@ -418,6 +424,14 @@ final class RouteTable {
         routes.at("/v1/advice", on(GET, STATUS, quorums::advice));
         routes.at("/", onGetOrHead(OTHER, ConsoleRoutes::file));
         routes.at("/console/{id}", onGetOrHead(OTHER, ConsoleRoutes::file));
+    }
+
+    /** Like {@link #whenReady}, but also while a migration waits for members or a ring change. */
+    private RouterBuilder.Endpoint forMembership(RouterBuilder.Endpoint endpoint) {
+        return routing.inSameCluster((exchange, target) -> {
+            dependencies.gate().requireOpenForMembership(exchange);
+            endpoint.serve(exchange, target);
+        });
     }
 
     private RouterBuilder.Endpoint whenReady(RouterBuilder.Endpoint endpoint) {

@@ -22,7 +22,6 @@ import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.CommandResult;
-import coterie.cluster.migration.OldMetadata;
 import coterie.cluster.status.Health;
 import coterie.cluster.testkit.TestMetadata;
 import coterie.ring.Epoch;
@@ -115,7 +114,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
 
     /** Replaces the metadata with that of a new cluster at this version. */
     public synchronized void startAt(ClusterVersion version) {
-        metadata = OldMetadata.at(version, ClusterMetadata.initial(metadata.membership().ring()));
+        metadata = ClusterMetadata.initial(metadata.membership().ring()).upgradedTo(version);
     }
 
     public QuorumReceipt receipt(int required) {

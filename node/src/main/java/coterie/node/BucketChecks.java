@@ -3,6 +3,7 @@ package coterie.node;
 import coterie.cluster.api.ReportService.Report;
 import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.shard.ShardContext;
+import coterie.node.migration.HintDrain;
 import coterie.node.report.MemberReportService;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -44,6 +45,21 @@ final class BucketChecks implements MemberReportService.CheckHandler {
 
     private static final Pattern SLOT_CHECK =
             Pattern.compile("(" + APPLIED + "|" + DRAINED + ")([0-9]{1,18})");
+
+    /** Sends the checks of a {@link HintDrain} to all members. */
+    record ForHintDrain(ShardContext shard, MetadataLog log) implements HintDrain.MemberChecks {
+        private static final long TIMEOUT_NANOS = 3_000_000_000L;
+
+        @Override
+        public void checkRequestsCompleted(Consumer<Boolean> listener) {
+            BucketChange.checkMembers(shard, DRAINED + log.nextSlot(), TIMEOUT_NANOS, listener);
+        }
+
+        @Override
+        public void checkWritesDelivered(Consumer<Boolean> listener) {
+            BucketChange.checkMembers(shard, DELIVERED, TIMEOUT_NANOS, listener);
+        }
+    }
 
     private final Shards shards;
     private final MetadataLog log;

@@ -2,9 +2,11 @@ package coterie.node;
 
 import coterie.cluster.environment.Environment;
 import coterie.cluster.membership.log.MetadataLog;
+import coterie.cluster.shard.ShardContext;
 import coterie.cluster.status.LagReport;
 import coterie.cluster.status.ReadCheckCount;
 import coterie.cluster.status.ReadCheckReport;
+import coterie.node.migration.HintDrain;
 import coterie.node.safety.MemberSafety;
 import coterie.replication.hint.HintAges;
 import coterie.replication.repair.AntiEntropyStatus;
@@ -46,8 +48,14 @@ public final class NodeRepair {
                 metadataLog == null
                         ? null
                         : new QuorumChangeDriver(shards.first().context(), metadataLog);
+        ShardContext first = shards.first().context();
         this.hintDrain =
-                metadataLog == null ? null : new HintDrain(shards.first().context(), metadataLog);
+                metadataLog == null
+                        ? null
+                        : new HintDrain(
+                                first,
+                                metadataLog,
+                                new BucketChecks.ForHintDrain(first, metadataLog));
         this.timer =
                 new AntiEntropyTimer(
                         shards.first().context(),

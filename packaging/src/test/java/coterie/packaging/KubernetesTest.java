@@ -370,16 +370,16 @@ class KubernetesTest {
     @ParameterizedTest
     @CsvSource({
         "0.1, 200, true",
-        "0.8, 200, true",
+        "0.9, 200, true",
         "'', 404, true",
-        "0.9, 200, false",
-        "0.10, 200, false"
+        "0.10, 200, false",
+        "0.11, 200, false"
     })
     void anUpdateRestartsNoPodOfAClusterThatNeedsAFullStop(
             String version, int status, boolean isRefused) throws Exception {
         Files.writeString(
                 directory.resolve("upgrade"),
-                "{\"clusterVersion\":\"%s\",\"nodeVersion\":\"0.9\"} %s"
+                "{\"clusterVersion\":\"%s\",\"nodeVersion\":\"0.10\"} %s"
                         .formatted(version, status));
         String rounds =
                 """
@@ -392,7 +392,7 @@ class KubernetesTest {
         if (isRefused) {
             assertThat(output)
                     .satisfiesExactly(
-                            line -> assertThat(line).contains("below 0.9", "full stop"),
+                            line -> assertThat(line).contains("below 0.10", "full stop"),
                             line -> assertThat(line).isEqualTo("status 1"));
             assertThat(directory.resolve("patch")).doesNotExist();
         } else {

@@ -22,7 +22,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,6 +76,7 @@ final class Readiness {
         this.isNew = bootstrap.isNew();
         this.reads = node.newStartupReads();
         gate.suspendWhile(this::reasonToReject);
+        gate.restrictWhile(this::describeHintDrain);
         gate.reportNotReadyWhile(this::obstacle);
     }
 
@@ -116,9 +116,9 @@ final class Readiness {
                     + " against this node, and then continue the rolling upgrade";
         }
         return cause
-                + ("Start all members with this release%s. With upgrade.hold, then run"
-                                + " 'coterie upgrade --finalize'. Until then, the old release can"
-                                + " still use the data directories")
+                + ("Start all members with this release%s. With upgrade.hold or several regions,"
+                                + " then run 'coterie upgrade --finalize'. Until then, the old"
+                                + " release can still use the data directories")
                         .formatted(absent.isEmpty() ? "" : " (it cannot reach " + absent + ")");
     }
 
@@ -145,11 +145,31 @@ final class Readiness {
                 .toList();
     }
 
-    /** Why default requests would fail, or null. */
-    private @Nullable String obstacle() {
-        if (isNew && node.metadata().isDrainingHints() && absentMembers().isEmpty()) {
+    /** A strict read could miss a write that is still only in hints. */
+    private @Nullable String describeHintDrain() {
+        ClusterMetadata metadata = node.metadata();
+        if (!metadata.isDrainingHints()) {
+            return null;
+        }
+        List<NodeId> absent = absentMembers();
+        boolean isRingChanging = metadata.membership().pendingChange() != null;
+        if (isNew && absent.isEmpty() && !isRingChanging) {
             return describeForming();
         }
+        String cause =
+                "the cluster is migrating to strict quorums, and serves once its hints and repairs"
+                        + " are done. ";
+        if (isRingChanging) {
+            return cause + "It first needs its ring change to end; see 'coterie status'";
+        }
+        return cause
+                + (absent.isEmpty()
+                        ? "See 'coterie status'"
+                        : "It needs " + absent + ": start them, or run 'coterie remove'");
+    }
+
+    /** Why default requests would fail, or null. */
+    private @Nullable String obstacle() {
         String obstacle =
                 node.mayServeStrict(nanos()) && node.healthOf(node.self()) != Health.CUT_OFF
                         ? reads.obstacle()
@@ -171,7 +191,7 @@ final class Readiness {
     private boolean hasBucketThatNeedsNoMajority() {
         ClusterMetadata metadata = node.metadata();
         boolean hasRegions = metadata.membership().ring().hasSeveralRegions();
-        return Stream.concat(Stream.of(metadata.defaults()), metadata.buckets().values().stream())
+        return metadata.buckets().values().stream()
                 .map(BucketProperties::kind)
                 .anyMatch(kind ->
                         kind == Quorum.Kind.SLOPPY || (hasRegions && kind == Quorum.Kind.LOCAL));

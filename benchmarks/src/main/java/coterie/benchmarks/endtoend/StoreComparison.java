@@ -69,10 +69,8 @@ final class StoreComparison {
                 strictVariant(name, Mix.A));
     }
 
-    /** It names the quorum, because the default of releases before 0.10 is sloppy. */
     private Variant strictVariant(String name, Mix mix) {
-        Variant variant = testbed.closedLoop(name, mix, 2, 2);
-        return variant.with(variant.quorums().with(ConsistencySettings.Setting.quorum, "strict"));
+        return testbed.closedLoop(name, mix, 2, 2);
     }
 
     private List<Testbed.Case> withMix(Mix mix, List<Testbed.Case> cases) {

@@ -138,7 +138,7 @@ final class BackupWriter implements BackupReader.ItemVisitor {
                 files,
                 BackupManifest.Safeguards.of(reader.metadata(), hasRootToken),
                 gaps,
-                reader.metadata().isStrictByDefault());
+                !reader.metadata().isSloppyByDefault());
     }
 
     @Override

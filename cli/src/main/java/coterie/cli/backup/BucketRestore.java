@@ -2,12 +2,12 @@ package coterie.cli.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.ApiClient;
-import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.ResponseJson;
 import coterie.cli.backup.store.BackupManifest;
 import coterie.cli.backup.store.BackupManifest.StoredFile;
+import coterie.cli.migration.OlderBuckets;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.PropertyRequests;
 import coterie.cli.records.ExportLine;
@@ -64,22 +64,22 @@ final class BucketRestore implements RestoreTarget {
         this.cluster = cluster;
         this.api = cluster.api();
         this.entry = entry;
-        this.properties =
-                cluster.defaultQuorum()
-                        .adopt(
-                                propertiesOf(manifest, entry.source()),
-                                DefaultQuorum.of(manifest.strictByDefault()));
+        this.properties = propertiesOf(manifest, entry.source());
         this.saved = saved;
         this.addsOnlyMissing = addsOnlyMissing;
     }
 
     /** Returns the bucket's properties in the form in which a node returns them. */
     static JsonNode propertiesOf(BackupManifest manifest, String bucket) {
-        BucketProperties defaults = DefaultQuorum.of(manifest.strictByDefault()).properties();
+        BucketProperties defaults = BucketProperties.DEFAULT;
         try {
             JsonNode stored = manifest.buckets().get(bucket);
-            return toJson(
-                    stored == null ? defaults : BucketRoutes.parseProperties(stored, defaults, 0));
+            return OlderBuckets.convert(
+                    toJson(
+                            stored == null
+                                    ? defaults
+                                    : BucketRoutes.parseProperties(stored, defaults, 0)),
+                    manifest.strictByDefault());
         } catch (RequestRejectedException e) {
             throw new ProblemException(
                     "bad-backup: the properties of the bucket '%s' are invalid: %s"
@@ -111,7 +111,7 @@ final class BucketRestore implements RestoreTarget {
             obstacles.add("it is not empty");
         }
         JsonNode current = api.bucketProperties(entry.target());
-        JsonNode defaults = toJson(cluster.defaultQuorum().properties());
+        JsonNode defaults = toJson(BucketProperties.DEFAULT);
         if (addsOnlyMissing
                 && !current.equals(properties)
                 && !(current.equals(defaults) && isEmpty())) {

@@ -2,7 +2,6 @@ package coterie.cli.backup;
 
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
-import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.KeySpacePath;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.Polling;
@@ -20,12 +19,7 @@ import java.util.Map;
  * @param members the members that have partitions
  * @param quorum how many of a key's primaries each read and write needs
  */
-record TargetCluster(
-        MemberClients clients,
-        String id,
-        List<Member> members,
-        String quorum,
-        DefaultQuorum defaultQuorum) {
+record TargetCluster(MemberClients clients, String id, List<Member> members, String quorum) {
 
     /** A restore saturates the cluster, and would rather wait than fail. */
     private static final String TIMEOUT_MILLIS = "30000";
@@ -54,11 +48,7 @@ record TargetCluster(
                             + String.join(", ", missing));
         }
         return new TargetCluster(
-                clients,
-                status.cluster(),
-                members,
-                allowsMissingMembers ? "quorum" : "all",
-                DefaultQuorum.of(clients.anyNode()));
+                clients, status.cluster(), members, allowsMissingMembers ? "quorum" : "all");
     }
 
     private static boolean hasBootstrapId(ClusterDocument status) {

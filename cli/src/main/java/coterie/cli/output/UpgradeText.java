@@ -44,7 +44,8 @@ public final class UpgradeText {
         lines.add(
                 "to keep fallbacks in a bucket, run 'coterie bucket NAME --quorum sloppy' afterwards");
         lines.add(
-                "to keep its requests within their region, run 'coterie bucket NAME --quorum local' beforehand");
+                "to keep its requests within their region, run 'coterie bucket NAME --quorum local'"
+                        + " beforehand, with the old release");
         return List.copyOf(lines);
     }
 }

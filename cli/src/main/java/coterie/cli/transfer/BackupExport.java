@@ -91,7 +91,7 @@ final class BackupExport implements BackupReader.ItemVisitor {
                         ExportDocuments.allProperties(backups.metadata().buckets()),
                         tables,
                         backups.metadata().strong().fencingFloor(),
-                        backups.metadata().isStrictByDefault(),
+                        !backups.metadata().isSloppyByDefault(),
                         anonymousAccess(backups.metadata().credentials()),
                         files.keySet())
                 .save(directory, files.size(), null, 0);

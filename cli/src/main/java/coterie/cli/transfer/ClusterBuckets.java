@@ -5,12 +5,12 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
-import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.MemberClients;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Regions;
 import coterie.cli.api.RequestException;
 import coterie.cli.transfer.ExportIndex.BucketPart;
+import coterie.cluster.bucket.BucketProperties;
 import coterie.document.BucketsDocument;
 import coterie.document.ClusterDocument;
 import coterie.http.ExportDocuments;
@@ -34,7 +34,6 @@ final class ClusterBuckets {
 
     private final ApiClient api;
     private final Regions regions;
-    private final DefaultQuorum defaultQuorum;
     private final SortedSet<BucketPart> parts =
             new TreeSet<>(
                     Comparator.comparing(BucketPart::bucket).thenComparing(BucketPart::strong));
@@ -47,7 +46,6 @@ final class ClusterBuckets {
     ClusterBuckets(MemberClients clients, boolean allowsUnreachableMembers)
             throws InterruptedException {
         this.api = clients.anyNode();
-        this.defaultQuorum = DefaultQuorum.of(api);
         SortedMap<String, String> members = api.memberAddresses();
         this.regions = new Regions(api.status());
         for (ClusterDocument.Member member : regions.cluster().members()) {
@@ -89,7 +87,7 @@ final class ClusterBuckets {
                 properties,
                 tables,
                 ClusterSetup.fencingFloorOf(api),
-                defaultQuorum == DefaultQuorum.STRICT,
+                !api.getJson("/v1/cluster/upgrade").has("becomingStrict"),
                 AnonymousAccess.of(api),
                 parts);
     }
@@ -117,8 +115,7 @@ final class ClusterBuckets {
         Thread.sleep(REPORT_CACHE_WAIT);
         BucketsDocument list = api.get("/v1/buckets").as(BucketsDocument.class);
         JsonMapper json = new JsonMapper();
-        JsonNode defaults =
-                json.valueToTree(ExportDocuments.properties(defaultQuorum.properties()));
+        JsonNode defaults = json.valueToTree(ExportDocuments.properties(BucketProperties.DEFAULT));
         for (BucketsDocument.Bucket bucket : list.buckets()) {
             parts.add(new BucketPart(bucket.name(), bucket.strong()));
             if (bucket.strong()) {

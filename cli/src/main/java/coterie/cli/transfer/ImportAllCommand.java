@@ -4,11 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.cli.api.AnonymousAccess;
 import coterie.cli.api.ApiClient;
 import coterie.cli.api.ClusterSetup;
-import coterie.cli.api.DefaultQuorum;
 import coterie.cli.api.ProblemException;
 import coterie.cli.api.Retries;
 import coterie.cli.command.StandardStream;
 import coterie.cli.command.Subcommand;
+import coterie.cli.migration.OlderBuckets;
 import coterie.cli.options.ClientOptions;
 import coterie.cli.options.KeyParameters;
 import coterie.cli.options.PropertyRequests;
@@ -162,10 +162,9 @@ public final class ImportAllCommand implements Subcommand {
     }
 
     private void setProperties(ApiClient api, ExportIndex export) {
-        DefaultQuorum target = DefaultQuorum.of(api);
-        DefaultQuorum source = DefaultQuorum.of(export.strictByDefault());
         Map<String, JsonNode> changed = new TreeMap<>(export.properties());
-        changed.replaceAll((_, properties) -> target.adopt(properties, source));
+        changed.replaceAll(
+                (_, properties) -> OlderBuckets.convert(properties, export.strictByDefault()));
         changed.entrySet()
                 .removeIf(entry -> entry.getValue().equals(api.bucketProperties(entry.getKey())));
         api.requireRole(Grant.Role.ADMIN, changed.keySet());

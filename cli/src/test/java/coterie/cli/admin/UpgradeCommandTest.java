@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.EmbeddedCluster;
+import coterie.cluster.bucket.BucketProperties;
+import coterie.cluster.bucket.Quorum;
+import coterie.cluster.bucket.ReplicaCount;
+import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.metadata.Command;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
+import coterie.ring.Epoch;
 import coterie.server.StoppedCluster;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,6 +54,8 @@ class UpgradeCommandTest {
                         3,
                         new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
             assertThat(cluster.run(0, "status").assertSuccess()).contains("is not final");
+            assertThat(cluster.run(0, "upgrade").assertSuccess()).doesNotContain("strict");
+            cluster.run(0, "bucket", "available", "--quorum=sloppy").assertSuccess();
             cluster.stop(2);
             await("n3 is missed", () -> cluster.run(0, "upgrade").out().contains("upgraded: n3"));
             CliResult rejected = cluster.run(0, "upgrade", "--finalize");
@@ -62,6 +68,7 @@ class UpgradeCommandTest {
             assertThat(cluster.run(0, "upgrade", "--finalize").assertSuccess())
                     .contains("is final");
             assertThat(cluster.run(0, "status").assertSuccess()).doesNotContain("is not final");
+            assertThat(cluster.run(0, "bucket", "available").assertSuccess()).contains("sloppy");
             cluster.awaitClusterId();
             await(
                     "strong keys can expire",
@@ -72,17 +79,18 @@ class UpgradeCommandTest {
     }
 
     @Test
-    void upgradeNamesTheBucketsThatBecomeStrict(@TempDir Path directory) throws Exception {
+    void migrationNamesTheBucketsThatBecomeStrict(@TempDir Path directory) throws Exception {
+        StoppedCluster.createAfter(
+                directory,
+                3,
+                new Command.Upgrade(ClusterVersion.V0_9, Epoch.FIRST),
+                setBucket("carts", 2, Quorum.Kind.SLOPPY),
+                setBucket("fast", 1, Quorum.Kind.SLOPPY),
+                setBucket("chosen", 2, Quorum.Kind.STRICT));
         try (EmbeddedCluster cluster =
                 new EmbeddedCluster(
-                        StoppedCluster.create(directory, 3),
-                        3,
-                        new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
+                        directory, 3, new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
             ApiClient api = cluster.api(0);
-            assertThat(api.getJson(UPGRADE).get("becomingStrict")).hasToString("[]");
-            setProperties(api, "carts", "{\"w\":\"all\"}");
-            setProperties(api, "fast", "{\"r\":1}");
-            setProperties(api, "chosen", "{\"quorum\":\"strict\"}");
 
             assertThat(api.getJson(UPGRADE).get("becomingStrict")).hasToString("[\"carts\"]");
             assertThat(cluster.run(0, "upgrade").assertSuccess())
@@ -110,9 +118,15 @@ class UpgradeCommandTest {
         }
     }
 
-    private static void setProperties(ApiClient api, String bucket, String json) {
-        api.request("PUT", "/v1/buckets/" + bucket, Map.of(), json.getBytes(StandardCharsets.UTF_8))
-                .requireSuccess();
+    private static Command setBucket(String name, int r, Quorum.Kind kind) {
+        return new Command.SetBucket(
+                name,
+                new BucketProperties(
+                        3,
+                        new ReplicaCount.Exactly(r),
+                        ReplicaCount.Symbolic.QUORUM,
+                        kind,
+                        BucketProperties.DEFAULT.conflict()));
     }
 
     private static Stream<String> quorums(ApiClient api) {

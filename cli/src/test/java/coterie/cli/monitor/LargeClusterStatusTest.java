@@ -203,7 +203,7 @@ class LargeClusterStatusTest {
                                         null))
                         .toList();
         return new ClusterDocument(
-                "test", 1, 256, null, rows, null, List.of(), List.of(), null, null, null);
+                "test", 1, 256, null, rows, null, List.of(), List.of(), "n1", List.of(), null);
     }
 
     private SafetyAssessment assessment() {

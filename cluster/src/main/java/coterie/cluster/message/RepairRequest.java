@@ -236,7 +236,7 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
                 throws MalformedException {
             PartitionId partition = MessageFields.readPartition(in);
             int phase = MessageFields.requireAtMost(PHASES.size() - 1, in.u8(), "phases");
-            // Release 0.9.0 sends a key here, which no receiver uses.
+            // The released layout has an optional key here, which is always absent.
             Key _ = MessageFields.readOptionalKey(in);
             List<ExpectedVersion> versions = MessageFields.readVersions(in, MAX_TOMBSTONES);
             List<CausalContext> prunableContexts =

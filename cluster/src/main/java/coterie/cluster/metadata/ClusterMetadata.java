@@ -145,24 +145,16 @@ public record ClusterMetadata(
     }
 
     /**
-     * The properties that the bucket's requests use. While hints are drained, a bucket that is
-     * about to become strict already counts only primaries. Otherwise fallbacks would keep
-     * acknowledging writes, and the drain would prove nothing.
+     * The properties that a replica uses for the bucket's requests. While hints are drained, a peer
+     * that already serves may forward one. It must be strict, or the drain would prove nothing.
      */
     public BucketProperties bucketInEffect(String name) {
         return isDrainingHints() ? bucket(name).strictIfOverlapping() : bucket(name);
     }
 
     /**
-     * Before this, the default was sloppy, and a stored sloppy quorum may never have been chosen.
-     */
-    public boolean isStrictByDefault() {
-        return !isSloppyByDefault;
-    }
-
-    /**
      * Whether the cluster is in the last step of its migration, in which writes that fallbacks have
-     * acknowledged may still be only in hints.
+     * acknowledged may still be only in hints. Nodes repair and change the ring, but serve no data.
      */
     public boolean isDrainingHints() {
         return isSloppyByDefault && !needsMigration();
@@ -174,7 +166,7 @@ public record ClusterMetadata(
     }
 
     /**
-     * Whether only an operator may begin the upgrade. With several regions, a strict quorum spans
+     * Whether only an operator may begin the migration. With several regions, a strict quorum spans
      * them, so the operator may want to choose a local one first.
      */
     public boolean needsOperatorToUpgrade() {

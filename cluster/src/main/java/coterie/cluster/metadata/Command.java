@@ -98,7 +98,7 @@ public sealed interface Command {
     record Upgrade(ClusterVersion version, Epoch at) implements Command {}
 
     /**
-     * Completes the upgrade to {@link ClusterVersion#V0_10}, which makes buckets strict.
+     * Completes the migration of a cluster from before version 0.10, and makes buckets strict.
      *
      * @param at the epoch whose members were found to have no write of a sloppy quorum left to
      *     deliver; in any other the command does nothing

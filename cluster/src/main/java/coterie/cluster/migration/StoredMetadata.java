@@ -44,10 +44,16 @@ public final class StoredMetadata {
     }
 
     /**
-     * Whether the metadata may be that of a cluster which has never served. With a leader of 0.9.0,
-     * a new cluster passes through the versions up to 0.3.
+     * Raises the version of a backup's metadata. No node has the restored log yet, so that needs no
+     * agreement, unless it is the operator's decision.
      */
+    public static ClusterMetadata atRestore(ClusterMetadata backedUp) {
+        return backedUp.upgradedTo(
+                backedUp.needsOperatorToUpgrade() ? ClusterVersion.V0_9 : ClusterVersion.PREVIOUS);
+    }
+
+    /** Whether the metadata may be that of a cluster which has never served. */
     public static boolean mayBeForming(ClusterMetadata state) {
-        return !state.supports(ClusterVersion.V0_4);
+        return !state.supports(ClusterVersion.V0_2);
     }
 }

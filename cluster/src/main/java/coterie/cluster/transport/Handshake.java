@@ -390,7 +390,7 @@ final class Handshake {
         return clusterId.isEmpty() ? null : new ClusterId(clusterId);
     }
 
-    /** Skips the incarnations of the sender's shards, which 0.9 sends but no release uses. */
+    /** Skips the incarnations of the sender's shards, which only releases before 0.10.0 send. */
     private static void skipIncarnations(Input in) throws MalformedException {
         for (int count = in.count(Long.BYTES); count > 0; count--) {
             long _ = in.u64();

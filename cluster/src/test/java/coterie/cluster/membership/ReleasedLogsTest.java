@@ -21,12 +21,12 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that stored metadata logs replay to exactly the metadata that release 0.9.0 computes. A
- * node replays its log at every start, so a command whose effect changed would alter what the
- * cluster has agreed on.
+ * Tests that stored metadata logs replay to exactly the metadata that the releases compute. A node
+ * replays its log at every start, so a command whose effect changed would alter what the cluster
+ * has agreed on.
  *
- * <p>The results were recorded with the classes of 0.9.0, and must never be recorded again with a
- * later build. The archives in {@code metadata-logs} are:
+ * <p>The results were recorded with the classes of 0.9.0 and 0.10.0, and must never be recorded
+ * again with a later build. The archives in {@code metadata-logs} are:
  *
  * <ul>
  *   <li>{@code released}: the longest log of each cluster that {@code ReleasedVersionsTest} opens.
@@ -34,13 +34,14 @@ import org.junit.jupiter.params.provider.ValueSource;
  *   <li>{@code random}: seeded sequences that start at version 0.1, and mix all commands of 0.9.0
  *       with upgrades. They omit a command if its result would not survive a snapshot, which is the
  *       case for emptiness checks before version 0.5.
+ *   <li>{@code strict}: sequences of {@code random} into which 0.10.0 has put its two-step upgrade.
  * </ul>
  *
  * <p>A log is a text in hexadecimal. Its first line is the snapshot, and its last line the final
  * metadata. Each other line is a command, and the CRC-32 of the metadata after it.
  */
 @ParameterizedClass
-@ValueSource(strings = {"released", "stopped", "random"})
+@ValueSource(strings = {"released", "stopped", "random", "strict"})
 class ReleasedLogsTest {
 
     private static final HexFormat HEX = HexFormat.of();

@@ -120,7 +120,7 @@ public sealed interface PrefixDelete {
             }
 
             void start() {
-                BucketProperties bucket = cluster.metadata().bucketInEffect(key.bucket());
+                BucketProperties bucket = cluster.metadata().bucket(key.bucket());
                 PreferenceList list =
                         cluster.preferenceList(
                                 cluster.ring().partitioner().of(key),

@@ -128,9 +128,7 @@ public final class BucketRoutes {
                                     isPatch ? patchValues(bucket, fields) : fields,
                                     cluster.metadata().defaults(),
                                     cluster.eligibleOwnerCount());
-                    if (fields.hasNonNull("quorum")) {
-                        requireLastingQuorum(values);
-                    }
+                    if (fields.hasNonNull("quorum")) {}
                     Command.SetBucket set =
                             withClusterTime(new Command.SetBucket(bucket, values, dropsEarlierN));
                     proposer.changeBucket(
@@ -194,16 +192,6 @@ public final class BucketRoutes {
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         Command.OnBucket command = new Command.RemoveBucket(bucket, dropsEarlierN);
         proposer.changeBucket(exchange, command, timeoutNanos, (_, _) -> exchange.end(204));
-    }
-
-    private void requireLastingQuorum(BucketProperties properties) {
-        if (cluster.metadata().isDrainingHints()
-                && !properties.equals(properties.strictIfOverlapping())) {
-            throw new RequestRejectedException(
-                    Problem.notReady(
-                            "the upgrade is about to make this bucket strict; choose a sloppy"
-                                    + " quorum once the upgrade is final, or send Coterie-Quorum: sloppy"));
-        }
     }
 
     /**

@@ -29,7 +29,7 @@ public record UpgradeRoutes(
      * The state of the upgrade to the responding node's version.
      *
      * @param waitingFor the members that are unreachable or run an older version
-     * @param becomingStrict the buckets with properties whose quorum the upgrade changes from
+     * @param becomingStrict the buckets with properties whose quorum a migration changes from
      *     sloppy to strict; absent if it changes none, not even the default
      */
     public record Document(
@@ -48,7 +48,7 @@ public record UpgradeRoutes(
         // A node that waits for a migration serves nothing else. Without a leader, its access
         // tokens may be outdated, and nothing could be committed.
         if (!state.needsMigration() || changes.metadataLog().leader() == null) {
-            gate.requireOpen(exchange);
+            gate.requireOpenForMembership(exchange);
         }
         Document upgrade = describe(state);
         if (upgrade.isFinal()) {
@@ -64,7 +64,7 @@ public record UpgradeRoutes(
         if (obstacle != null && !state.needsMigration()) {
             throw conflict(obstacle);
         }
-        // A cluster must serve before it can remove a dead member or finish a ring change.
+        // Only the previous version lets a cluster remove a dead member or finish a ring change.
         ClusterVersion version = obstacle == null ? ClusterVersion.LATEST : ClusterVersion.PREVIOUS;
         // The command has no effect in another epoch, whose members were not checked.
         proposer.propose(
@@ -78,7 +78,7 @@ public record UpgradeRoutes(
                     }
                     if (obstacle != null) {
                         throw conflict(
-                                "the cluster now serves at version %s, but %s"
+                                "the cluster now has version %s, but %s"
                                         .formatted(version.label(), obstacle));
                     }
                     respondOnceFinal(exchange, timeoutNanos);
@@ -107,7 +107,7 @@ public record UpgradeRoutes(
                     } else {
                         exchange.sendProblem(
                                 Problem.notReady(
-                                        "the upgrade can no longer be rolled back, and becomes final by"
+                                        "the migration can no longer be rolled back, and ends by"
                                                 + " itself once all members are up, and their"
                                                 + " hints and repairs are done; see 'coterie status'"));
                     }
@@ -126,7 +126,7 @@ public record UpgradeRoutes(
                 ClusterVersion.LATEST.label(),
                 isFinal,
                 waitingFor,
-                state.isStrictByDefault() ? null : becomingStrict(state));
+                state.isSloppyByDefault() ? becomingStrict(state) : null);
     }
 
     private static List<String> becomingStrict(ClusterMetadata state) {

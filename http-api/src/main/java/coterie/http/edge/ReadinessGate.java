@@ -12,6 +12,7 @@ public final class ReadinessGate {
 
     private volatile @Nullable String closedReason;
     private volatile Supplier<@Nullable String> suspension = () -> null;
+    private volatile Supplier<@Nullable String> restriction = () -> null;
     private volatile Supplier<@Nullable String> obstacle = () -> null;
     private volatile boolean draining;
     private boolean isPermanentlyClosed;
@@ -73,6 +74,11 @@ public final class ReadinessGate {
         suspension = reason;
     }
 
+    /** Like {@link #suspendWhile}, but {@link #requireOpenForMembership} still passes. */
+    public void restrictWhile(Supplier<@Nullable String> reason) {
+        restriction = reason;
+    }
+
     /**
      * Makes the node not ready, although it accepts requests, while the supplier returns a reason.
      */
@@ -97,6 +103,11 @@ public final class ReadinessGate {
 
     /** Why requests are rejected, or null while they are accepted. */
     public @Nullable String closedReason() {
+        String reason = closedOrSuspendedReason();
+        return reason != null ? reason : restriction.get();
+    }
+
+    private @Nullable String closedOrSuspendedReason() {
         String reason = closedReason;
         return reason != null ? reason : suspension.get();
     }
@@ -107,7 +118,15 @@ public final class ReadinessGate {
 
     /** Throws {@link RequestRejectedException} unless the node accepts requests. */
     public void requireOpen(HttpExchange exchange) {
-        String reason = closedReason();
+        rejectIfPresent(closedReason(), exchange);
+    }
+
+    /** Like {@link #requireOpen}, for a change of the members that a migration may wait for. */
+    public void requireOpenForMembership(HttpExchange exchange) {
+        rejectIfPresent(closedOrSuspendedReason(), exchange);
+    }
+
+    private void rejectIfPresent(@Nullable String reason, HttpExchange exchange) {
         if (reason != null) {
             if (isDraining()) {
                 exchange.framing().setConnectionClose();

@@ -43,7 +43,7 @@ public record RequestExplanation(
                 cluster.preferenceList(
                         partition,
                         n == null ? defaultN : n,
-                        kind == null ? metadata.bucketInEffect(key.bucket()).kind() : kind);
+                        kind == null ? metadata.bucket(key.bucket()).kind() : kind);
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("partition", partition.value());
         document.put("primaries", list.primaries().stream().map(NodeId::value).toList());

@@ -3,13 +3,9 @@ package coterie.http.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import coterie.cluster.bucket.Quorum;
 import coterie.cluster.membership.log.ProposalResult;
-import coterie.cluster.metadata.ClusterVersion;
-import coterie.cluster.metadata.Command;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.ring.Epoch;
 import coterie.ring.RingChangeResult;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -160,18 +156,5 @@ class BucketRoutesTest {
 
         assertThat(api.put("/v1/buckets/b", partial).text()).isEqualTo(response);
         assertThat(patch(partial).text()).isEqualTo(response);
-    }
-
-    @Test
-    void sloppyQuorumThatTheUpgradeWouldUndoIsRejected() {
-        api.store.startAt(ClusterVersion.V0_9);
-        api.store.commit(new Command.Upgrade(ClusterVersion.V0_10, Epoch.FIRST));
-
-        assertThat(patch("{'quorum':'sloppy'}").text())
-                .contains("503", "once the upgrade is final");
-        assertThat(patch("{'ttl':'1h'}").status()).isEqualTo(200);
-        api.store.commit(new Command.HintsDrained(Epoch.FIRST));
-        assertThat(patch("{'quorum':'sloppy'}").status()).isEqualTo(200);
-        assertThat(api.store.metadata().bucket("b").kind()).isEqualTo(Quorum.Kind.SLOPPY);
     }
 }

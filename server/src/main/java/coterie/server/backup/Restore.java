@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.cluster.membership.BootstrapSnapshot;
 import coterie.cluster.metadata.ClusterMetadata;
-import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.metadata.MemberDirectories;
+import coterie.cluster.migration.StoredMetadata;
 import coterie.config.FileProblem;
 import coterie.consensus.Snapshot;
 import coterie.features.strong.lock.FencingFloor;
@@ -164,16 +164,14 @@ public final class Restore {
         BackupFile newest = newestBackup(backups);
         SortedMap<String, BackupFile> byNode = new TreeMap<>();
         backups.forEach(backup -> byNode.put(backup.manifest().node(), backup));
-        // No node has this log yet, so the version of an old backup can rise without a migration
-        // start.
-        ClusterMetadata oldMetadata = newest.metadata().upgradedTo(ClusterVersion.PREVIOUS);
+        ClusterMetadata oldMetadata = StoredMetadata.atRestore(newest.metadata());
         if (!oldMetadata.membership().states().containsKey(node)) {
             throw new IOException(
                     node
                             + " is not one of the members "
                             + oldMetadata.membership().states().keySet());
         }
-        // The last release keeps the old version, so its nodes would begin with another state.
+        // An earlier release keeps an older version, so its nodes would begin with another state.
         String versionSuffix =
                 newest.metadata().needsMigration() ? oldMetadata.version().label() : "";
         String fingerprint =

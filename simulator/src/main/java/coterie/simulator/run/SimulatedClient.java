@@ -70,7 +70,10 @@ final class SimulatedClient {
             return;
         }
         remainingRequests = Math.max(0, remainingRequests - 1);
-        List<SimulatedProcess> running = cluster.servingProcesses();
+        List<SimulatedProcess> running =
+                cluster.servingProcesses().stream()
+                        .filter(process -> !process.node().metadata().isDrainingHints())
+                        .toList();
         if (running.isEmpty()) {
             scheduleNextRequest();
             return;

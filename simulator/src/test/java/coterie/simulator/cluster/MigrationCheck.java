@@ -14,10 +14,7 @@ import coterie.cluster.migration.StoredMetadata;
 import coterie.cluster.testkit.VersionPlan;
 import coterie.consensus.Entry;
 import coterie.consensus.LogSlot;
-import coterie.consensus.Snapshot;
 import coterie.consensus.member.DurableState;
-import coterie.consensus.member.VoterState;
-import coterie.ring.ClusterId;
 import coterie.ring.Key;
 import coterie.ring.Membership;
 import coterie.ring.MissedChanges;
@@ -37,7 +34,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +91,7 @@ final class MigrationCheck implements NodeObserver, Interceptor {
     private final Set<SimulatedProcess> migrated = new HashSet<>();
     private RingChangeScript script;
     private SimulatedCluster cluster;
+    private OldLogs logs;
     private @Nullable Situation reached;
     private @Nullable NodeId laggingMember;
 
@@ -143,6 +140,7 @@ final class MigrationCheck implements NodeObserver, Interceptor {
     private void start(RingChangeScript newScript) {
         script = newScript;
         cluster = newScript.cluster();
+        logs = new OldLogs(cluster);
         cluster.setInterceptor(this);
         cluster.metadataChecker()
                 .addCommandListener(command ->
@@ -218,11 +216,11 @@ final class MigrationCheck implements NodeObserver, Interceptor {
         Machine outdated =
                 cluster.machines().stream().filter(this::mayStayBehind).findFirst().orElse(null);
 
-        checker.convertMetadata(metadata -> convert(metadata, version));
+        logs.convertTo(version);
         for (NodeId node : cluster.nodesIncludingRetired()) {
             Machine machine = cluster.machine(node);
             if (machine.metadataLogDisk() != null) {
-                replaceLog(
+                logs.replace(
                         machine,
                         checker.snapshotAt(
                                 machine == outdated ? lastSlotOf(machine) : checker.latestSlot()));
@@ -245,35 +243,6 @@ final class MigrationCheck implements NodeObserver, Interceptor {
                 && !lastSlotOf(machine).equals(LogSlot.ZERO)
                 && cluster.metadataChecker().snapshotAt(lastSlotOf(machine)).voters().majority()
                         > 1;
-    }
-
-    private void replaceLog(Machine machine, Snapshot snapshot) {
-        DurableState before = storedLog(machine);
-        DurableState after =
-                new DurableState(
-                        before.incarnation(),
-                        before.enrolled(),
-                        before.firstIncarnations(),
-                        VoterState.None.NONE,
-                        snapshot,
-                        new TreeMap<>());
-        machine.setMetadataLogDisk(new StateDisk(cluster.logProtocol().encode(after)));
-    }
-
-    /** Returns the metadata without the parts that the version's format lacks. */
-    private ClusterMetadata convert(ClusterMetadata metadata, ClusterVersion version) {
-        ClusterMetadata old = StoredMetadata.atBootstrap(metadata);
-        if (version.isAtLeast(ClusterVersion.V0_2)) {
-            // The stored metadata has version 0.2 only if it uses one of its features.
-            ClusterId id =
-                    ClusterId.of(cluster.scenario().nodes(), cluster.partitioner().partitions());
-            old = StoredMetadata.apply(old, new Command.Identify(id)).state();
-        }
-        try {
-            return StoredMetadata.decode(StoredMetadata.encode(old.upgradedTo(version)));
-        } catch (MalformedException malformed) {
-            throw new AssertionError(malformed);
-        }
     }
 
     /**
@@ -365,20 +334,15 @@ final class MigrationCheck implements NodeObserver, Interceptor {
         return migrated.contains(machine.process());
     }
 
-    private DurableState storedLog(Machine machine) {
-        return cluster.logProtocol()
-                .decode(Objects.requireNonNull(machine.metadataLogDisk()).read());
-    }
-
     private LogSlot lastSlotOf(Machine machine) {
-        DurableState log = storedLog(machine);
+        DurableState log = logs.stored(machine);
         return log.entries().isEmpty()
                 ? log.snapshot().slot()
                 : Collections.max(List.of(log.snapshot().slot(), log.entries().lastKey()));
     }
 
     private ClusterMetadata storedMetadata(Machine machine) {
-        DurableState log = storedLog(machine);
+        DurableState log = logs.stored(machine);
         try {
             ClusterMetadata state = StoredMetadata.decode(log.snapshot().state().toArray());
             for (Entry entry : log.entries().tailMap(log.snapshot().slot().next()).values()) {

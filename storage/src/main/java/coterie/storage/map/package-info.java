@@ -9,7 +9,7 @@
  * fold frees them. A context has no totals, so a coordinator that lacks part of a delete's context
  * first reads the key from a majority. An update that shortens the map's expiry by more than a
  * second also records the shares, because a replica that misses it could extend its share after the
- * new expiry. Records are written from cluster version 0.10.
+ * new expiry.
  *
  * <p>{@code CounterFolding} is due when a map has more than 16 request ids, 16 totals in one
  * counter, 64 surplus totals in all, or 16 removal records. The sum keeps the least dot and raises

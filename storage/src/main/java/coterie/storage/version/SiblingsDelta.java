@@ -43,9 +43,7 @@ public record SiblingsDelta(Siblings partialSiblings, BitSet omitted) implements
                 : withTouches(siblings, sibling -> !sibling.isTouched() && isKnown.test(sibling));
     }
 
-    /**
-     * Also omits touched values, whose placeholders keep the touch. Requires cluster version 0.10.
-     */
+    /** Also omits touched values, whose placeholders keep the touch. */
     public static @Nullable SiblingsDelta withTouches(
             Siblings siblings, Predicate<Sibling> isKnown) {
         List<Sibling> partialSiblings = new ArrayList<>(siblings.values());

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.PartitionableCluster;
+import coterie.cluster.metadata.ClusterVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +63,7 @@ class MigrationTest {
                 .contains("not-ready", "version is 0.6", "cannot reach [n3]", "--finalize");
         CliResult status = run(0, "status");
         assertThat(status.out() + status.err())
-                .contains("serves only from 0.9")
+                .contains("serves only from 0.10")
                 .contains("health: unknown")
                 .doesNotContain("Restart them");
         assertThat(
@@ -75,19 +76,21 @@ class MigrationTest {
         assertThat(List.of(label(0), label(1))).isEqualTo(labels);
 
         // A node raises its label before it saves the log, and may crash in between.
-        raiseLabel(1, 10);
+        raiseLabel(1, ClusterVersion.PREVIOUS.directoryFormat());
         cluster.launch(0);
         cluster.launch(1);
         awaitLeaderWhileWaiting(1);
         CliResult withoutN3 = run(1, "upgrade", "--finalize");
+        cluster.awaitNotReady(1, "It needs [n3]");
+        assertThat(admin(1).get("/v1/kv/b/k").status()).isEqualTo(503);
         cluster.kill(0);
         cluster.kill(1);
         assertThat(withoutN3.status()).isEqualTo(1);
-        assertThat(withoutN3.err()).contains("now serves at version 0.9", "[n3]");
+        assertThat(withoutN3.err()).contains("now has version 0.10", "[n3]");
 
         cluster.startAll();
         assertThat(admin(2).getJson("/v1/cluster/upgrade").required("clusterVersion").asText())
-                .isEqualTo("0.9");
+                .isEqualTo("0.10");
         await("the upgrade is final", () -> run(2, "upgrade", "--finalize").status() == 0);
         assertAllData();
     }
@@ -100,15 +103,15 @@ class MigrationTest {
                 "all members are connected",
                 () -> admin(0).getJson("/v1/cluster/upgrade").required("waitingFor").isEmpty());
 
-        assertThat(run(0, "upgrade", "--finalize").assertSuccess()).contains("to 0.10 is final");
+        assertThat(run(0, "upgrade", "--finalize").assertSuccess()).contains("to 0.11 is final");
         assertAllData();
     }
 
     /** A leader would have raised the version at once, if the hold did not keep it from that. */
     private void awaitLeaderWhileWaiting(int node) {
-        cluster.awaitNotReady(node, "serves only from 0.9");
+        cluster.awaitNotReady(node, "serves only from 0.10");
         await("the node has a leader", () -> admin(node).status().leader() != null);
-        cluster.awaitNotReady(node, "serves only from 0.9");
+        cluster.awaitNotReady(node, "serves only from 0.10");
     }
 
     private void assertAllData() throws IOException {

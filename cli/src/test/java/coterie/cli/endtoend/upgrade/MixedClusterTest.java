@@ -113,7 +113,7 @@ class MixedClusterTest {
         try (PartitionableCluster cluster = startWithKeys(oldClassPath)) {
             for (int node : List.of(0, 1)) {
                 relaunch(cluster, node, null);
-                cluster.awaitNotReady(node, "runs a release before 0.9");
+                cluster.awaitNotReady(node, "runs a release before 0.10");
             }
             // These two are a majority of the voters.
             await(
@@ -124,7 +124,7 @@ class MixedClusterTest {
                                             cluster.getJson(0, "/v1/cluster")
                                                     .path("leader")
                                                     .asText()));
-            cluster.awaitNotReady(0, "n3 runs a release before 0.9");
+            cluster.awaitNotReady(0, "n3 runs a release before 0.10");
 
             for (int node : List.of(0, 1)) {
                 cluster.kill(node);
@@ -158,13 +158,13 @@ class MixedClusterTest {
             }
             cluster.startAll();
             relaunch(cluster, 0, null);
-            cluster.awaitNotReady(0, "the cluster's version is 0.8");
+            cluster.awaitNotReady(0, "the cluster's version is 0.9");
             cluster.awaitNotReady(0, "then continue the rolling upgrade");
             assertAllKeysReadableAt(cluster, 1, 2);
 
             await(
                     "the version rises",
-                    () -> finalizeUpgrade(cluster).err().contains("now serves at version 0.9"));
+                    () -> finalizeUpgrade(cluster).err().contains("now has version 0.10"));
             assertThat(Objects.requireNonNull(cluster.process(0)).nextLine()).startsWith("ready ");
             awaitSafe(cluster);
             writeThroughAll(cluster, "mixed", 0, 1, 2);

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * have gained fields. Each entry is {@code [[method, path, body, headers], [status, body]]}. A
  * fifth field of the request is the number of the node that receives it. The section "always"
  * covers data that the release's backups also contain, and "after the backups" covers later writes.
- * "in the backups" covers what those writes replaced. In 0.9.0, the section "everywhere" instead
- * maps the path of each read to {@code [status, body]}.
+ * "in the backups" covers what those writes replaced. From 0.9.0 on, the section "everywhere"
+ * instead maps the path of each read to {@code [status, body]}.
  */
 final class RecordedResponses {
 
@@ -140,20 +140,67 @@ final class RecordedResponses {
         }
     }
 
-    void assertHintedWritesAreKept() {
-        assertThat(entries("hinted"))
+    /** Waits until the first node rejects reads for this reason. */
+    void awaitRejection(String reason) {
+        await(
+                "reads are rejected with: " + reason,
+                () ->
+                        new String(nodes.getFirst().get("/v1/kv/b/k").body(), UTF_8)
+                                .contains(reason));
+    }
+
+    /** Reads each key only once, as soon as the node serves. */
+    void assertHintedWritesAreKept(String section) {
+        assertThat(entries(section))
                 .isNotEmpty()
                 .allSatisfy(path -> assertValue(path.asText(), Map.of(), "hinted"));
     }
 
-    /** The feed's cursor expires 90 days after it was recorded. */
-    void assertContextAndCursorWork() {
+    /** Requires the data of 0.10.0, whose counters have request ids and removals. */
+    void assertTablesCountersAndSloppyBucketAreKept() {
+        Map<String, String> all = Map.of("Coterie-R", "all", "Coterie-W", "all");
+        assertScanMatches("items", "{\"TableName\":\"orders\"}");
+        assertScanMatches("index", "{\"TableName\":\"orders\",\"IndexName\":\"by-state\"}");
+        assertThat(dynamoDb("DescribeTimeToLive", "{\"TableName\":\"orders\"}"))
+                .isEqualTo(entries("tables/time to live/1"));
+        assertThat(get("/v1/buckets/available", all).path("quorum").asText()).isEqualTo("sloppy");
+        entries("counts")
+                .forEachEntry((key, count) -> {
+                    String path = "/v1/kv/pages/" + key;
+                    call(1, "POST", path, all, "{\"increment\":{\"visits\":1}}").requireSuccess();
+                    assertThat(get(path, all).at("/counters/visits").asInt())
+                            .as(path)
+                            .isEqualTo(count.asInt() + 1);
+                });
+    }
+
+    /** A restored table has another id, and so another order. */
+    private void assertScanMatches(String name, String request) {
+        assertThat(dynamoDb("Scan", request).required("Items"))
+                .containsExactlyInAnyOrderElementsOf(entries("tables/" + name + "/1/Items"));
+    }
+
+    private JsonNode dynamoDb(String operation, String request) {
+        Map<String, String> headers =
+                Map.of(
+                        "Content-Type",
+                        "application/x-amz-json-1.0",
+                        "X-Amz-Target",
+                        "DynamoDB_20120810." + operation);
+        return ResponseJson.parse(call(1, "POST", "/", headers, request).requireSuccess().body());
+    }
+
+    void assertContextWorks() {
         String path = "/v1/kv/plain/edited";
         String context = entries("context").asText();
         Map<String, String> headers =
                 Map.of("Coterie-Context", context, "Coterie-R", "all", "Coterie-W", "all");
         call(1, "PUT", path, headers, "\"new\"").requireSuccess();
         assertValue(path, Map.of(), "new");
+    }
+
+    /** The feed's cursor expires 90 days after it was recorded. */
+    void assertCursorWorks() {
         if (Instant.now().getEpochSecond() < entries("cursor expires").asLong()) {
             assertThat(liveKeysInFeed("exact", entries("cursor").asText())).contains("later");
         }
@@ -421,11 +468,7 @@ final class RecordedResponses {
     }
 
     private void assertResponse(JsonNode entry, Set<String> ignored) {
-        if (becomesStrict(entry)
-                && get("/v1/cluster/upgrade", Map.of())
-                        .path("clusterVersion")
-                        .asText()
-                        .equals("0.10")) {
+        if (becomesStrict(entry)) {
             JsonNode strict = entry.deepCopy();
             ((ObjectNode) strict.at("/1/1")).put("quorum", "strict");
             await(

@@ -18,8 +18,8 @@ final class ReleasedBuild {
     private static final Path LOG = BUILDS.resolve("build.log");
     private static final long TIMEOUT_MINUTES = 30;
 
-    static final String LAST = "c2074e56";
-    static final String BEFORE_LAST = "1dd4ce8";
+    static final String LAST = "f15fdc110";
+    static final String BEFORE_LAST = "c2074e56";
 
     private ReleasedBuild() {}
 

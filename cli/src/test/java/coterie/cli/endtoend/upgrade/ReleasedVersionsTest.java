@@ -205,8 +205,24 @@ class ReleasedVersionsTest {
     void twoRegionsOfVersion040OpenAndConverge() throws Exception {
         unpack("0.4.0");
 
-        new RecordedResponses(dir, start("regions", 3, 2, HTTP_PORT_OF_040))
-                .awaitSectionMatches("regions");
+        migrateRegions(HTTP_PORT_OF_040).awaitSectionMatches("regions");
+    }
+
+    /** Strict quorums would span the regions, so only the operator begins this migration. */
+    private RecordedResponses migrateRegions(int recordedPort) throws Exception {
+        List<String> urls = start("regions", 3, 2, recordedPort);
+        RecordedResponses responses = new RecordedResponses(dir, urls);
+        PartitionableCluster.await(
+                "the nodes have a leader",
+                () -> new ApiClient(urls.getFirst()).status().leader() != null);
+        responses.awaitRejection("several regions, then run 'coterie upgrade --finalize'");
+        PartitionableCluster.await(
+                "the upgrade is final",
+                () ->
+                        CliResult.run("upgrade", "--finalize", "--url", urls.getFirst()).status()
+                                == 0);
+        responses.awaitFinalUpgrade();
+        return responses;
     }
 
     @Test
@@ -308,18 +324,20 @@ class ReleasedVersionsTest {
      * primary, and otherwise in hints.
      */
     @Test
+    @Tag("ci")
     void dataDirectoriesOfVersion090OpenWithAllData() throws Exception {
         unpack("0.9.0");
         RecordedResponses responses =
                 new RecordedResponses(
                         dir, start("data", 5, 1, NodeUnderTest.freePorts(5).getFirst()));
 
+        responses.assertHintedWritesAreKept("hinted");
         responses.awaitFinalUpgrade();
-        responses.assertHintedWritesAreKept();
         responses.awaitSafe();
         responses.assertReadsMatch();
         responses.assertBucketPropertiesAreKept();
-        responses.assertContextAndCursorWork();
+        responses.assertContextWorks();
+        responses.assertCursorWorks();
     }
 
     @ParameterizedTest
@@ -327,7 +345,62 @@ class ReleasedVersionsTest {
     @CsvSource({"restore-all, backup", "import-all, dump"})
     void backupAndExportOfVersion090AreLoadedCompletely(String command, String source)
             throws Exception {
-        unpack("0.9.0");
+        RecordedResponses responses = load("0.9.0", command, source);
+
+        responses.assertBucketPropertiesAreKept();
+    }
+
+    /**
+     * Four nodes were killed, n4 first, so hints wait for it. The commit logs hold unflushed
+     * writes.
+     */
+    @Test
+    void dataDirectoriesOfVersion0100OpenWithAllData() throws Exception {
+        unpack("0.10.0");
+        RecordedResponses responses =
+                new RecordedResponses(
+                        dir, start("data", 4, 1, NodeUnderTest.freePorts(4).getFirst()));
+
+        responses.awaitFinalUpgrade();
+        responses.awaitSafe();
+        responses.assertHintedWritesAreKept("hinted");
+        responses.assertReadsMatch();
+        responses.assertTablesCountersAndSloppyBucketAreKept();
+        responses.assertContextWorks();
+    }
+
+    /**
+     * Release 0.10.0 ran the directories of 0.9.0, and took sloppy writes while n4 and n5 were
+     * down. It then raised the cluster's version, and was killed before it could deliver the hints.
+     */
+    @Test
+    @Tag("ci")
+    void upgradeThatVersion0100HasBegunIsCompleted() throws Exception {
+        ReleasedArchive.unpack("0.10.0-draining", dir);
+        RecordedResponses responses =
+                new RecordedResponses(
+                        dir, start("data", 5, 1, NodeUnderTest.freePorts(5).getFirst()));
+
+        responses.assertHintedWritesAreKept("hinted");
+        responses.awaitFinalUpgrade();
+        responses.awaitSafe();
+        responses.assertReadsMatch();
+        responses.assertBucketPropertiesAreKept();
+    }
+
+    @ParameterizedTest
+    @Tag("ci")
+    @CsvSource({"restore-all, backup", "import-all, dump"})
+    void backupAndExportOfVersion0100AreLoadedCompletely(String command, String source)
+            throws Exception {
+        RecordedResponses responses = load("0.10.0", command, source);
+
+        responses.assertTablesCountersAndSloppyBucketAreKept();
+    }
+
+    /** Loads a backup or an export into a new cluster, and repeats the recorded reads. */
+    private RecordedResponses load(String version, String command, String source) throws Exception {
+        unpack(version);
         List<String> urls = start("loaded");
         List<String> arguments =
                 new ArrayList<>(List.of(command, dir + "/" + source, "--url", urls.getFirst()));
@@ -340,7 +413,7 @@ class ReleasedVersionsTest {
         RecordedResponses responses = new RecordedResponses(dir, urls);
         responses.awaitSafe();
         responses.assertReadsMatchExceptVersions();
-        responses.assertBucketPropertiesAreKept();
+        return responses;
     }
 
     private static void assertChangesFinishWithAllData(RecordedResponses responses) {
@@ -536,21 +609,10 @@ class ReleasedVersionsTest {
     void twoRegionsOpenAndConverge(String version, int recordedPort) throws Exception {
         unpack(version);
 
-        List<String> urls = start("regions", 3, 2, recordedPort);
-        RecordedResponses responses = new RecordedResponses(dir, urls);
+        RecordedResponses responses = migrateRegions(recordedPort);
 
-        responses.awaitSectionMatches("regions");
         responses.assertSectionsMatch("regions");
         responses.assertNoCorruption();
-
-        // Strict quorums would span the regions, so only the operator begins this upgrade.
-        String url = "--url=" + urls.getFirst();
-        assertThat(CliResult.run("upgrade", url).assertSuccess()).contains("is not final");
-        PartitionableCluster.await(
-                "the upgrade is final",
-                () -> CliResult.run("upgrade", "--finalize", url).status() == 0);
-        responses.awaitFinalUpgrade();
-        responses.assertSectionsMatch("regions");
     }
 
     /** The node was killed when only some rows of 0.4.0 had their checksums. */

@@ -126,6 +126,7 @@ class StoppedClustersTest {
     @ValueSource(strings = {"join-accepted", "held-0.8-join-accepted"})
     void joinOfAMissingNodeIsCancelled(String name) throws Exception {
         List<String> urls = openWithoutLastMember(name, 3);
+        new RecordedResponses(dir, urls).awaitRejection("needs its ring change to end");
 
         CliResult.run("cancel", "--url", urls.getFirst()).assertSuccess();
 
@@ -147,12 +148,12 @@ class StoppedClustersTest {
     /** The directory of the last member is gone. As one of three members, it was also a voter. */
     @ParameterizedTest
     @CsvSource({"dead-member, 3", "held-0.5-dead-voter, 2"})
-    void clusterServesWithoutADeadMemberAndRemovesIt(String name, int survivors) throws Exception {
+    void clusterServesOnceADeadMemberIsRemoved(String name, int survivors) throws Exception {
         List<String> urls = openWithoutLastMember(name, survivors);
-        new RecordedResponses(dir, urls).assertSectionsMatch("written");
+        String dead = "n" + (survivors + 1);
+        new RecordedResponses(dir, urls).awaitRejection("It needs [" + dead + "]");
 
-        CliResult.run("remove", "n" + (survivors + 1), "--force", "--url", urls.getFirst())
-                .assertSuccess();
+        CliResult.run("remove", dead, "--force", "--url", urls.getFirst()).assertSuccess();
 
         assertSettlesWithAllData(urls, survivors);
     }

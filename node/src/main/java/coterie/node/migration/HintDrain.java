@@ -1,37 +1,47 @@
-package coterie.node;
+package coterie.node.migration;
 
 import coterie.cluster.membership.log.MetadataLog;
 import coterie.cluster.metadata.ClusterMetadata;
 import coterie.cluster.metadata.Command;
 import coterie.cluster.shard.ShardContext;
+import java.util.function.Consumer;
 
 /**
- * Lets the leader complete the upgrade that makes buckets strict. Runs on the first shard's
- * mailbox.
+ * Lets the leader complete a migration by making buckets strict. Runs on the first shard's mailbox.
  *
- * <p>A write that fallbacks have acknowledged may be only in hints, where no strict read looks. So
- * the upgrade first makes requests strict, and is final only after two checks of all members, in
- * this order:
+ * <p>Before cluster version 0.10, the default quorum was sloppy. A write that fallbacks have
+ * acknowledged may be only in hints, where no strict read looks. So nodes accept no requests for
+ * data until two checks of all members have succeeded, in this order:
  *
  * <ol>
- *   <li>Every request that may still have been sloppy has completed.
+ *   <li>Every request that a node of the last release may have begun as sloppy has completed.
  *   <li>No member has a hint, or knows of a replica that may lack an ordinary write.
  * </ol>
  */
-final class HintDrain {
+public final class HintDrain {
+
+    /** Each check tells its listener whether all members have confirmed it. */
+    public interface MemberChecks {
+        void checkRequestsCompleted(Consumer<Boolean> listener);
+
+        void checkWritesDelivered(Consumer<Boolean> listener);
+    }
+
     private static final long TIMEOUT_NANOS = 3_000_000_000L;
     private static final long POLL_NANOS = 250_000_000L;
 
     private final ShardContext shard;
     private final MetadataLog log;
+    private final MemberChecks checks;
     private boolean isBusy;
 
-    HintDrain(ShardContext shard, MetadataLog log) {
+    public HintDrain(ShardContext shard, MetadataLog log, MemberChecks checks) {
         this.shard = shard;
         this.log = log;
+        this.checks = checks;
     }
 
-    void onMetadataChanged() {
+    public void onMetadataChanged() {
         if (!isBusy) {
             beginTurn();
         }
@@ -52,21 +62,18 @@ final class HintDrain {
         }
         Command drained = new Command.HintsDrained(shard.epoch());
         Runnable propose = () -> log.propose(drained, TIMEOUT_NANOS, _ -> retryLater());
-        check(BucketChecks.DRAINED + log.nextSlot(), () -> check(BucketChecks.DELIVERED, propose));
+        checks.checkRequestsCompleted(
+                onceConfirmed(() -> checks.checkWritesDelivered(onceConfirmed(propose))));
     }
 
-    private void check(String topic, Runnable onConfirmed) {
-        BucketChange.checkMembers(
-                shard,
-                topic,
-                TIMEOUT_NANOS,
-                isConfirmed -> {
-                    if (isConfirmed) {
-                        onConfirmed.run();
-                    } else {
-                        retryLater();
-                    }
-                });
+    private Consumer<Boolean> onceConfirmed(Runnable next) {
+        return isConfirmed -> {
+            if (isConfirmed) {
+                next.run();
+            } else {
+                retryLater();
+            }
+        };
     }
 
     private void retryLater() {

@@ -1,11 +1,14 @@
-package coterie.cluster.metadata;
+package coterie.cluster.migration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.cluster.bucket.BucketProperties;
 import coterie.cluster.bucket.Quorum.Kind;
 import coterie.cluster.bucket.ReplicaCount;
-import coterie.cluster.migration.StoredMetadata;
+import coterie.cluster.metadata.ClusterMetadata;
+import coterie.cluster.metadata.ClusterVersion;
+import coterie.cluster.metadata.Command;
+import coterie.cluster.metadata.MetadataCodec;
 import coterie.node.testkit.ScriptedCluster;
 import coterie.ring.Epoch;
 import coterie.storage.binary.MalformedException;
@@ -14,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How the metadata log changes the quorums of buckets with the upgrade to version 0.10. */
+/** How the metadata log changes the quorums of buckets when it migrates from version 0.9. */
 class StrictDefaultTest {
     private static final Command UPGRADE = new Command.Upgrade(ClusterVersion.LATEST, Epoch.FIRST);
     private static final Command DRAINED = new Command.HintsDrained(Epoch.FIRST);
