@@ -46,6 +46,7 @@ public final class PartitionableCluster implements AutoCloseable {
     private List<String> commonJavaOptions = List.of();
     private boolean areProxiesBypassed;
     private volatile int splitIndex;
+    private volatile Duration roundTrip = Duration.ZERO;
     private volatile Duration roundTripToJoiners = Duration.ZERO;
 
     /**
@@ -126,10 +127,14 @@ public final class PartitionableCluster implements AutoCloseable {
         roundTripToJoiners = roundTrip;
     }
 
+    /** Puts the initial members at a distance from each other. Call it before they start. */
+    public void setRoundTrip(Duration time) {
+        roundTrip = time;
+    }
+
     private long delayNanos(int from, int to) {
-        return (from < initialMembers) == (to < initialMembers)
-                ? 0
-                : roundTripToJoiners.toNanos() / 2;
+        boolean areInSameGroup = (from < initialMembers) == (to < initialMembers);
+        return (areInSameGroup ? roundTrip : roundTripToJoiners).toNanos() / 2;
     }
 
     public static String id(int node) {

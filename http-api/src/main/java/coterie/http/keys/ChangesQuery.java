@@ -40,6 +40,9 @@ final class ChangesQuery {
         }
         QueryParameters parameters = target.parseAllowedParameters(PARAMETERS);
         ChangeFilter filter = filter(KeyPath.bucket(target.path()), parameters, partitions);
+        if (filter.forRegisters()) {
+            StrongKeyHeaders.rejectOrdinaryKeyHeaders(headers);
+        }
         int limit = parameters.number("limit", 1, FeedRequest.MAX_EVENTS, FeedRequest.MAX_EVENTS);
         String lastEventId = HeaderValues.singleValue(headers, ServerSentEvents.LAST_EVENT_ID);
         String since = lastEventId != null ? lastEventId : parameters.text("since", "start");

@@ -85,6 +85,8 @@ public final class KeyRoutes {
             if (options.isSession()) {
                 throw RequestHeaders.sessionNotSupported("?replica=");
             }
+            RequestHeaders.rejectQuorumHeaders(
+                    exchange.headers(), "?replica=, which reads one copy");
             if (context != null) {
                 throw RequestRejectedException.badRequest(
                         RequestHeaders.CONTEXT + " cannot be combined with replica");

@@ -357,6 +357,20 @@ public record RequestHeaders(
     }
 
     /**
+     * Validates the headers of a request whose quorum is fixed.
+     *
+     * @param request describes it in the error message
+     * @throws RequestRejectedException if a header is present that selects a quorum or a session
+     */
+    public static void rejectQuorumHeaders(MultiMap headers, String request) {
+        for (CharSequence name : List.of(N, R, W, QUORUM, CONSISTENCY, SESSION)) {
+            if (headers.contains(name)) {
+                throw RequestRejectedException.badRequest(name + " does not apply to " + request);
+            }
+        }
+    }
+
+    /**
      * @param request describes the multi-key request in the error message
      * @throws RequestRejectedException if a header is present that applies only to a single key
      */

@@ -12,14 +12,17 @@ import coterie.dynamodb.value.ErrorType;
 import coterie.http.HttpApi;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
+import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Offload;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RpcApi;
+import coterie.http.keys.RequestHeaders;
 import coterie.http.protocol.ApiOperation;
 import coterie.http.protocol.Problem;
 import coterie.http.protocol.ProblemCode;
+import coterie.http.protocol.RequestRejectedException;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.Use;
 import coterie.ring.Key;
@@ -91,6 +94,11 @@ public final class DynamoEndpoint implements RpcApi {
 
     @Override
     public void serve(HttpExchange exchange, String host) {
+        RequestHeaders.rejectQuorumHeaders(exchange.headers(), "the DynamoDB API");
+        if (exchange.headers().contains(HeaderValues.TIMEOUT_MS)) {
+            throw RequestRejectedException.badRequest(
+                    HeaderValues.TIMEOUT_MS + " does not apply to the DynamoDB API");
+        }
         // Check readiness before authentication: a starting node may not know the token yet, and
         // SDKs retry a 500 but not an authentication error.
         gate.requireOpen(exchange);

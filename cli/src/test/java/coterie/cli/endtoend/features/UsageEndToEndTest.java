@@ -173,7 +173,6 @@ class UsageEndToEndTest {
                             .method(
                                     method,
                                     HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
-                            .header("Coterie-Timeout-Ms", "30000")
                             .header(
                                     "Authorization",
                                     "Bearer " + Files.readString(directory.resolve(caller)));

@@ -173,8 +173,7 @@ class UsageUnderLoadTest {
 
     /** The nodes take turns. */
     private HttpRequest.Builder request(int number, String target) {
-        return HttpRequest.newBuilder(URI.create(cluster.url(number % NODES) + target))
-                .header("Coterie-Timeout-Ms", "30000");
+        return HttpRequest.newBuilder(URI.create(cluster.url(number % NODES) + target));
     }
 
     private HttpResponse<String> send(HttpRequest.Builder request) {
