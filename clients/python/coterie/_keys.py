@@ -287,7 +287,7 @@ class AsyncKeys(ABC, Generic[T]):
 
     async def _delete_pages(self, selection: Document) -> int:
         """Repeats a page only if the node reports that it has ended. A late attempt could delete newer keys."""
-        sender = self._sender.without("Coterie-Consistency")
+        sender = self._sender
         deleted, failures, gap = 0, 0, ""
         while True:
             try:
