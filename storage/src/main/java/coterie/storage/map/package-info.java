@@ -6,15 +6,19 @@
  * that a write drops as expired. A coordinator records nothing for its own shares, because it has
  * their last version. Of several records for one share, the one that has seen the latest version
  * counts. Later writes keep the records even if their context covers them, and only a purge or a
- * fold frees them. A context has no totals, so a coordinator that lacks part of a delete's context
- * first reads the key from a majority. An update that shortens the map's expiry by more than a
- * second also records the shares, because a replica that misses it could extend its share after the
- * new expiry.
+ * fold frees them. A client's context carries the totals that it has seen as {@code SeenCounters}.
+ * A coordinator that lacks part of that context first reads the key from a majority. An update that
+ * shortens the map's expiry by more than a second also records the shares, because a replica that
+ * misses it could extend its share after the new expiry.
+ *
+ * <p>{@code MapReceipts} remembers the updates that have a request id, also after their entries are
+ * gone.
  *
  * <p>{@code CounterFolding} is due when a map has more than 16 request ids, 16 totals in one
- * counter, 64 surplus totals in all, or 16 removal records. The sum keeps the least dot and raises
- * the entry's revision, which a merge prefers. Only primaries coordinate updates of maps, because
- * the purge proof cannot tell when the actor of a fallback's hint has ended.
+ * counter, 64 surplus totals in all, 16 removal records, or 1 KiB of receipts. The sum keeps the
+ * least dot and raises the entry's revision, which a merge prefers. Only primaries coordinate
+ * updates of maps, because the purge proof cannot tell when the actor of a fallback's hint has
+ * ended.
  *
  * <p>Once a map has 10,000 entries for request ids, an actor appends further ids to an {@code
  * IdBlock} of up to 64. It stops extending a block that has been idle for 5 minutes, so a block
