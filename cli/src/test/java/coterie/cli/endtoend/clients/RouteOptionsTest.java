@@ -314,7 +314,8 @@ class RouteOptionsTest {
 
     /** The request needs a peer, whose response takes longer than the timeout. */
     private static boolean timesOut(RouteSample sample, Map<String, String> headers) {
-        return Stream.generate(() -> send(request(sample, newKey(sample), headers)))
+        return Stream.generate(() -> withValue(sample, newKey(sample)))
+                .map(placed -> send(request(sample, placed, headers)))
                 .limit(TIMEOUT_TRIES)
                 .anyMatch(reply -> isUnavailable(reply) || isFeedWithoutProgress(reply));
     }
