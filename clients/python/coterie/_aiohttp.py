@@ -9,13 +9,13 @@ from inspect import signature
 from io import BytesIO
 from os import getpid
 from typing import Any
-from weakref import WeakSet, finalize
+from weakref import WeakKeyDictionary, finalize
 
 from aiohttp import ClientSession, ClientTimeout, DummyCookieJar, ServerDisconnectedError, TCPConnector
 from aiohttp.connector import Connection
 from yarl import URL
 
-from ._connections import MAX_IDLE_SECONDS, Exchange, is_readable
+from ._connections import MAX_IDLE_SECONDS, Address, Exchange, is_readable
 from ._response import Response
 
 # A context has up to 24 KiB. Debian 12's aiohttp 3.8 lacks this setting, and accepts 8 KiB.
@@ -37,7 +37,7 @@ class _Connector(TCPConnector):
 
     def __init__(self, tls: ssl.SSLContext) -> None:
         self._process, self._event_loop = getpid(), asyncio.get_running_loop()
-        self._used: WeakSet[object] = WeakSet()
+        self._used: WeakKeyDictionary[object, str] = WeakKeyDictionary()  # the cluster that each has confirmed
         super().__init__(ssl=tls, limit=0, keepalive_timeout=MAX_IDLE_SECONDS, use_dns_cache=False)
 
     async def connect(self, *arguments: Any, **options: Any) -> Connection:
@@ -49,11 +49,14 @@ class _Connector(TCPConnector):
         while self._is_stale(connection):
             connection.close()
             connection = await super().connect(*arguments, **options)
-        self._used.add(connection.protocol)
-        sending.transport = connection.transport
+        sending.transport, address = connection.transport, sending.exchange.address
         try:
+            if address.cluster and self._used.get(connection.protocol) != address.cluster:
+                async with asyncio.timeout(sending.exchange.connect_timeout):
+                    await _confirm(connection, address)
+            self._used[connection.protocol] = address.cluster
             sending.exchange.begin()
-        except ConnectionAbortedError:
+        except BaseException:
             connection.close()
             raise
         return connection
@@ -69,6 +72,23 @@ class _Connector(TCPConnector):
         """Leaves alone the connections of an ended loop, and those that a child process shares with its parent."""
         if self._process == getpid() and self._event_loop.is_running():
             super().__del__()
+
+
+async def _confirm(connection: Connection, address: Address) -> None:
+    """A request of the session could get any connection, so this one is written to the connection itself."""
+    protocol, transport = connection.protocol, connection.transport
+    if protocol is None or transport is None:
+        raise ServerDisconnectedError()
+    protocol.set_response_params()
+    transport.write(address.confirmation())
+    try:
+        head, body = await protocol.read()
+    except ServerDisconnectedError as cause:
+        raise ConnectionError("the node has closed the connection") from cause  # aiohttp would connect again.
+    address.require_cluster(head.headers)
+    await body.read()
+    if protocol.should_close:
+        raise ServerDisconnectedError()
 
 
 class Session:

@@ -24,11 +24,26 @@ Duration = float | timedelta
 """Seconds, or a timedelta."""
 
 
+class _NotGiven(str):
+    def __repr__(self) -> str:
+        return "NO_ID"
+
+
+NO_ID: str = _NotGiven()
+"""The default of `once`. None is an error, because it usually stands for an id that the caller's own request lacks."""
+
+
 def require(name: str, value: T, kind: Any, expected: str) -> T:
     matches = isinstance(value, kind)
     if not matches:
         raise TypeError(f"{name} is {reprlib.repr(value)} ({type(value).__name__}), but must be {expected}")
     return value
+
+
+def valid_text(name: str, text: str) -> str:
+    if re.search("[\ud800-\udfff]", require(name, text, str, "a str")):
+        raise ValueError(f"{name} is {text!r}, but must be valid Unicode")
+    return text
 
 
 def list_of(name: str, values: Iterable[T], kind: type) -> list[T]:

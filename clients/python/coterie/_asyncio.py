@@ -67,6 +67,9 @@ class _AsyncIO:
     async def wait(self, tasks: Collection[Any], seconds: float) -> None:
         await asyncio.wait(tasks, timeout=seconds, return_when=asyncio.FIRST_COMPLETED)
 
+    async def look_up(self, host: str) -> set[object]:
+        return {address[0] for *_, address in await asyncio.get_running_loop().getaddrinfo(host, None)}
+
     async def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> bool:
         return await self._queues[url].enter(seconds, give_up)
 

@@ -10,7 +10,7 @@ from time import monotonic
 from typing import Any, Generic, NamedTuple, TypeVar
 from uuid import uuid4
 
-from ._arguments import duration, escape, require, unlisted
+from ._arguments import duration, escape, unlisted, valid_text
 from ._documents import Document, parse
 from ._errors import CoterieError, PreconditionFailedError, UnavailableError
 from ._response import Response
@@ -34,8 +34,8 @@ def reject_request_id(sender: Sender) -> None:
 
 
 def record_name(sender: Sender, scope: bytes, once: str) -> Name:
-    if not require("once", once, str, "a str") or any("\ud800" <= character <= "\udfff" for character in once):
-        raise ValueError(f"once is {once!r}, but must be non-empty and valid Unicode")
+    if not valid_text("once", once):
+        raise ValueError("once is '', but must be non-empty and valid Unicode")
     return Name(sender.once_bucket, sha256(scope + once.encode()).hexdigest())
 
 
@@ -74,34 +74,59 @@ class Attempt(Generic[T]):
 
     result: T
     error: Exception | None = None  # the function's
-    version: str | None = None  # of the commit
+    version: str | None = None  # of the writes
 
     def __init__(self, sender: Sender) -> None:
         self.sender = sender
         self.reads: dict[Name, Document] = {}
         self.writes: dict[Name, Document] = {}
-        # A snapshot rejects a fencing token. The commit carries it, and fails if a key has changed.
-        self._reader = sender.without(FENCE)
+        self.pending_reads: set[object] = set()
+        self._final: Name | None = None  # a record of once that exists, and therefore needs no check
         self._names: set[Name] = set()
         self._expiries: dict[Name, Document] = {}
         self._requests = 0
         self._failure: Exception | None = None  # fails the attempt, even if the function catches it
         self._is_open = True
 
+    @property
+    def _reader(self) -> Sender:
+        """A snapshot rejects a fencing token. The commit carries it, and fails if a key has changed."""
+        return self.sender.without(FENCE)
+
+    def include(self, view: Sender) -> None:
+        """Takes over the headers of a key's bucket."""
+        self.use()
+        try:
+            self.sender = self.sender.including(view)
+            reject_request_id(self.sender)
+        except ValueError as error:
+            self._failure = self._failure or error
+            raise
+
     def use(self, *names: Name) -> None:
         if not self._is_open:
-            raise RuntimeError("the transaction's function has already returned")
+            raise self._on_unfinished_work()
         if len(self._names.union(names)) > MAX_KEYS:
             self._failure = ValueError(f"a transaction is limited to {MAX_KEYS} keys, including the record of once")
             raise self._failure
         self._names.update(names)
+
+    def _on_unfinished_work(self) -> RuntimeError:
+        """A commit would lack the writes of a task that the function has not waited for."""
+        error = RuntimeError(
+            "the transaction's function has already returned, but must wait for all its reads and writes"
+        )
+        if self.error is None:
+            self._failure = self._failure or error
+        return error
 
     async def read(self, *names: Name) -> None:
         self.use(*names)
         try:
             entries = await read_current(self._reader, [name for name in names if name not in self.reads])
         except Exception as error:
-            self._failure = self._failure or error
+            if self._is_open:
+                self._failure = self._failure or error
             raise
         self.use()
         self._requests += bool(entries)
@@ -117,6 +142,13 @@ class Attempt(Generic[T]):
     def delete(self, name: Name) -> None:
         self.use(name)
         self.writes[name], self._expiries[name] = {"delete": True}, {}
+
+    def recorded(self, name: Name) -> Document | None:
+        """Returns the record of once, if an earlier call has written it."""
+        if "version" not in self.reads[name]:
+            return None
+        self._final = name
+        return self.reads[name]
 
     def record(self, name: Name, value: Document) -> None:
         self.put(name, value, {"ttl": duration(self.sender.once_ttl)})
@@ -134,11 +166,16 @@ class Attempt(Generic[T]):
             self.error = error
         finally:
             self._is_open = False
+        if self.pending_reads:
+            self._on_unfinished_work()
 
     async def finish(self) -> "Attempt[T]":
         """Raises a `PreconditionFailedError` if the function has seen values that are no longer current."""
+        await self.sender.pause(0)  # A task that the function has created may not have started yet.
         failure = self._failure
-        if self.writes and not failure and self.error is None:
+        # Only a commit carries the fence, so it is needed even for keys that were only read.
+        needs_commit = self.writes or (FENCE in self.sender.headers and self.reads.keys() - {self._final})
+        if needs_commit and not failure and self.error is None:
             await self._commit()
         elif self._requests > 1:
             current = await read_current(self._reader, self.reads)
@@ -150,15 +187,19 @@ class Attempt(Generic[T]):
 
     async def _commit(self) -> None:
         self.reads |= await read_current(self._reader, [name for name in self.writes if name not in self.reads])
+        if self._failure:
+            raise self._failure
         entries = [
             name._asdict()
             | ({"ifVersion": read["version"]} if read.get("version") else {"ifAbsent": True})
             | (self.writes[name] | self.expiry(name) if name in self.writes else {})
             for name, read in self.reads.items()
+            if name != self._final
         ]
         body = JSON.encode({"keys": entries})
         response = await self.sender.send("PUT", f"/v1/transactions/{uuid4()}", JSON_BODY, body, resend=True)
-        self.version = parse(response.content, "version", True)["version"]
+        if self.writes:
+            self.version = parse(response.content, "version", True)["version"]
 
 
 async def run_attempts(

@@ -119,7 +119,7 @@ class Item:
 
 async def _send_round(client: Sender, items: list[Item]) -> None:
     for part in _parts(items):
-        sender = client.with_headers(part[0].bucket._sender.headers)
+        sender = client.including(part[0].bucket._sender)
         tag = AttemptTag() if any(item.is_repeatable for item in part) else None
         for attempt in range(sender.transport.attempts):
             if attempt:

@@ -122,6 +122,7 @@ class _Requests:
         ordinary = (Bucket, MapBucket, AsyncBucket, AsyncMapBucket)
         require("the bucket", bucket, ordinary, "the result of bucket() or maps()")
         source = bucket._async if isinstance(bucket, Keys) else bucket
+        self._sender.including(source._sender)  # Conflicting options fail now, and not halfway through a flush.
         result: BatchResult[T] = BatchResult(key)
         if fields is None:
             result._entry = Versioned(key)

@@ -9,6 +9,7 @@ from contextlib import contextmanager, suppress
 from contextvars import copy_context
 from math import inf
 from os import getpid
+from socket import getaddrinfo
 from threading import Condition, Event, RLock, Thread, local
 from time import monotonic, sleep
 from typing import Any, Generic, TypeVar, cast
@@ -176,6 +177,9 @@ class _BlockingIO:
             if (left := until - monotonic()) <= 0:
                 return
             wait(tasks, min(left, CHECK_INTERVAL), FIRST_COMPLETED)
+
+    async def look_up(self, host: str) -> set[object]:
+        return {address[0] for *_, address in getaddrinfo(host, None)}
 
     async def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> bool:
         return True  # the calling threads limit the connections

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Generator, Mapping
 from typing import Any, Generic, Self, TypeVar
 
-from ._arguments import Duration, Expiry
+from ._arguments import NO_ID, Duration, Expiry
 from ._blocking import run
 from ._buckets import AsyncBucket, AsyncStrongBucket, AsyncValues, StrongKey
 from ._iterators import BlockingIterator
@@ -175,13 +175,14 @@ class StrongBucket(Values[T]):
         key: str,
         change: Callable[[T | None], T],
         *,
-        once: str | None = None,
+        once: str = NO_ID,
         expires: Expiry | None = None,
         timeout: Duration | None = None,
     ) -> Versioned[T]:
         """Changes a value atomically. `change` may run several times. Without `expires`, the value keeps its expiry.
 
-        A call that repeats the key and the id `once` changes nothing, and returns the first call's result.
+        A call that repeats the key and the id `once` changes nothing, and returns the first call's result. Once
+        the key is deleted or has expired, that result has no value.
         """
         return run(self._async.update(key, change, once=once, expires=expires, timeout=timeout))
 

@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from copy import copy
 from typing import Any, Self, TypeVar, overload
 
-from ._arguments import Duration
+from ._arguments import NO_ID, Duration
 from ._batches import Batch
 from ._blocking import BlockingTransport, run
 from ._blocking_buckets import Bucket, MapBucket, StrongBucket
@@ -29,7 +29,7 @@ class Coterie:
 
     A request has up to `attempts` attempts of `timeout` seconds each. The client stays in `region`, which defaults to
     that of the first ready node. With `direct_routing`, it discovers the members, and sends a request to a replica of
-    its key.
+    its key. By default, it does so only if a URL is an address that a member announces.
     """
 
     def __init__(
@@ -42,7 +42,7 @@ class Coterie:
         region: str | None = None,
         fail_over_to_other_regions: bool = False,
         headers: Mapping[str, str] | None = None,
-        direct_routing: bool = True,
+        direct_routing: bool | None = None,
     ) -> None:
         self._async = _NeverSuspending(
             *urls,
@@ -105,7 +105,13 @@ class Coterie:
 
     @overload
     def transact(
-        self, body: Callable[[Transaction], T], /, *, once: str | None = None, timeout: Duration | None = None
+        self,
+        body: Callable[[Transaction], T],
+        /,
+        *,
+        once: str = NO_ID,
+        request: str = "",
+        timeout: Duration | None = None,
     ) -> T:
         ...
 
@@ -115,19 +121,23 @@ class Coterie:
         keys: Iterable[StrongKey[Any]],
         body: Callable[[Transaction], T],
         *,
-        once: str | None = None,
+        once: str = NO_ID,
+        request: str = "",
         timeout: Duration | None = None,
     ) -> T:
         ...
 
-    def transact(self, keys: Any, body: Any = None, *, once: str | None = None, timeout: Duration | None = None) -> Any:
+    def transact(
+        self, keys: Any, body: Any = None, *, once: str = NO_ID, request: str = "", timeout: Duration | None = None
+    ) -> Any:
         """Runs `body`, commits its writes of up to 128 strong keys atomically, and returns its result.
 
         `keys` are optional, and are read beforehand in one snapshot. After a conflict, `body` runs again, so it must
         have no side effects. If it raises, nothing is written. A call that repeats the id `once` changes nothing, and
-        returns the first call's result, which must be plain JSON.
+        returns the first call's result, which must be plain JSON. With other `keys`, or another text in `request`, it
+        raises a `ConflictError` with the code `id-in-use`.
         """
-        return run(self._async.transact(keys, body, once=once, timeout=timeout))
+        return run(self._async.transact(keys, body, once=once, request=request, timeout=timeout))
 
     def snapshot(self, keys: Iterable[StrongKey[Any]], *, timeout: Duration | None = None) -> list[Versioned[Any]]:
         """Reads up to 128 strong keys of any buckets at one instant."""
@@ -148,7 +158,7 @@ class Coterie:
 
         It waits for up to `wait`, also through outages. Any end of the block releases the lock, even an interrupt.
         """
-        lock = Lock(self._async._plain(), self.with_headers, name, ttl, owner, on_loss)
+        lock = Lock(self._async._unfenced("a lock"), self.with_headers, name, ttl, owner, on_loss)
         try:
             run(lock._acquire(wait, timeout))
             yield lock

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import Generic, TypeVar, cast
 from uuid import uuid4
 
-from ._arguments import Duration, Expiry, expiry_fields, expiry_headers, require, valid_key
+from ._arguments import NO_ID, Duration, Expiry, expiry_fields, expiry_headers, require, valid_key
 from ._attempts import (
     Attempt,
     Name,
@@ -28,6 +28,8 @@ from ._sender import FENCE, OVERLAP, PARTIAL, REQUEST_ID, Sender, resolved
 from ._values import BYTES, JSON, TEXT, Codec, Versioned, origin_of, with_origin
 
 T = TypeVar("T")
+
+ERASED = "application/vnd.coterie.erased"  # the record of an update whose key is deleted or expired
 
 
 def valid_seen(seen: Versioned[T]) -> Versioned[T]:
@@ -198,15 +200,16 @@ class AsyncStrongBucket(AsyncValues[T]):
         key: str,
         change: Callable[[T | None], Awaitable[T] | T],
         *,
-        once: str | None = None,
+        once: str = NO_ID,
         expires: Expiry | None = None,
         timeout: Duration | None = None,
     ) -> Versioned[T]:
         """Changes a value atomically. `change` may run several times. Without `expires`, the value keeps its expiry.
 
-        A call that repeats the key and the id `once` changes nothing, and returns the first call's result.
+        A call that repeats the key and the id `once` changes nothing, and returns the first call's result. Once
+        the key is deleted or has expired, that result has no value.
         """
-        if once is None:
+        if once is NO_ID:
             return await super().update(key, change, expires=expires, timeout=timeout)
         require("change", change, Callable, "a function; overwrite takes a value")
         sender, name, expiry = self._sender.within(timeout), self.key(key)._name, expiry_fields(expires)
@@ -217,8 +220,8 @@ class AsyncStrongBucket(AsyncValues[T]):
             return self._entry(entry | name._asdict())
 
         async def body(attempt: Attempt[T | None]) -> T | None:
-            if "version" in attempt.reads[record]:
-                return read(attempt.reads[record]).value
+            if first := attempt.recorded(record):
+                return None if first["contentType"] == ERASED else read(first).value
             seen = read(attempt.reads[name])
             value = await resolved(change(seen.value))
             fields = self._value_fields(key, value, None, seen)
@@ -227,6 +230,8 @@ class AsyncStrongBucket(AsyncValues[T]):
             return value
 
         attempt = await run_attempts(sender, [record, name], body, True)
+        if attempt.result is None:
+            return Versioned(key)
         version, current = attempt.version or attempt.reads[record]["version"], attempt.reads[name]
         if attempt.version:
             current = attempt.expiry(name) | {"version": version}

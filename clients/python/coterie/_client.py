@@ -10,6 +10,7 @@ from datetime import timedelta
 from typing import Any, Literal, Self, TypeVar, overload
 
 from ._arguments import (
+    NO_ID,
     Duration,
     bucket_name,
     duration,
@@ -31,7 +32,7 @@ from ._locks import Lock, OnLoss
 from ._maps import AsyncMapBucket
 from ._response import Response
 from ._sender import CONSISTENCY, FENCE, JSON_BODY, REQUEST_ID, Sender
-from ._transactions import Transaction, transact
+from ._transactions import Transaction, including, transact
 from ._transport import Transport
 from ._values import JSON, Codec, Versioned
 
@@ -87,7 +88,7 @@ class AsyncCoterie:
         region: str | None = None,
         fail_over_to_other_regions: bool = False,
         headers: Mapping[str, str] | None = None,
-        direct_routing: bool = True,
+        direct_routing: bool | None = None,
     ) -> None:
         if not urls:
             raise ValueError("at least one URL is required")
@@ -105,9 +106,10 @@ class AsyncCoterie:
             positive("attempts", attempts),
             require("region", region, str | None, "a str"),
             fail_over_to_other_regions,
-            require("direct_routing", direct_routing, bool, "a bool"),
+            require("direct_routing", direct_routing, bool | None, "a bool"),
         )
-        self._sender = Sender(self._transport, {}).with_headers(valid_headers(headers))
+        defaults = valid_headers(headers)
+        self._sender = Sender(self._transport, {}, defaults=defaults).with_headers(defaults)
         if REQUEST_ID in self._sender.headers:
             raise ValueError(f"{REQUEST_ID} identifies one write, so set it with with_headers for that write")
 
@@ -167,14 +169,21 @@ class AsyncCoterie:
         body: Callable[[Transaction], Awaitable[T]],
         /,
         *,
-        once: str | None = None,
+        once: str = NO_ID,
+        request: str = "",
         timeout: Duration | None = None,
     ) -> T:
         ...
 
     @overload
     async def transact(
-        self, body: Callable[[Transaction], T], /, *, once: str | None = None, timeout: Duration | None = None
+        self,
+        body: Callable[[Transaction], T],
+        /,
+        *,
+        once: str = NO_ID,
+        request: str = "",
+        timeout: Duration | None = None,
     ) -> T:
         ...
 
@@ -184,7 +193,8 @@ class AsyncCoterie:
         keys: Iterable[StrongKey[Any]],
         body: Callable[[Transaction], Awaitable[T]],
         *,
-        once: str | None = None,
+        once: str = NO_ID,
+        request: str = "",
         timeout: Duration | None = None,
     ) -> T:
         ...
@@ -195,28 +205,30 @@ class AsyncCoterie:
         keys: Iterable[StrongKey[Any]],
         body: Callable[[Transaction], T],
         *,
-        once: str | None = None,
+        once: str = NO_ID,
+        request: str = "",
         timeout: Duration | None = None,
     ) -> T:
         ...
 
     async def transact(
-        self, keys: Any, body: Any = None, *, once: str | None = None, timeout: Duration | None = None
+        self, keys: Any, body: Any = None, *, once: str = NO_ID, request: str = "", timeout: Duration | None = None
     ) -> Any:
         """Runs `body`, commits its writes of up to 128 strong keys atomically, and returns its result.
 
         `keys` are optional, and are read beforehand in one snapshot. After a conflict, `body` runs again, so it must
         have no side effects. If it raises, nothing is written. A call that repeats the id `once` changes nothing, and
-        returns the first call's result, which must be plain JSON.
+        returns the first call's result, which must be plain JSON. With other `keys`, or another text in `request`, it
+        raises a `ConflictError` with the code `id-in-use`.
         """
-        return await transact(self._strong().within(timeout), keys, body, once)
+        return await transact(self._strong().within(timeout), keys, body, once, request)
 
     async def snapshot(
         self, keys: Iterable[StrongKey[Any]], *, timeout: Duration | None = None
     ) -> list[Versioned[Any]]:
         """Reads up to 128 strong keys of any buckets at one instant."""
         named = list_of("keys", keys, StrongKey)
-        entries = await read_entries(self._strong().within(timeout), (key._name for key in named))
+        entries = await read_entries(including(self._strong(), named).within(timeout), (key._name for key in named))
         return [key._source._entry(entries[key._name]) for key in named]
 
     @asynccontextmanager
@@ -234,7 +246,7 @@ class AsyncCoterie:
 
         It waits for up to `wait`, also through outages. Any end of the block releases the lock, even a cancellation.
         """
-        lock = Lock(self._plain(), self.with_headers, name, ttl, owner, on_loss)
+        lock = Lock(self._unfenced("a lock"), self.with_headers, name, ttl, owner, on_loss)
         try:
             await lock._acquire(wait, timeout)
             yield lock
@@ -246,7 +258,7 @@ class AsyncCoterie:
 
     async def properties(self, bucket: str, *, timeout: Duration | None = None) -> dict[str, Any]:
         """Returns a bucket's properties."""
-        return parse((await self._plain().within(timeout).send("GET", _properties_path(bucket))).content, "n")
+        return parse((await self._unfenced().within(timeout).send("GET", _properties_path(bucket))).content, "n")
 
     async def update_properties(
         self, bucket: str, changes: Mapping[str, Any], *, timeout: Duration | None = None
@@ -257,13 +269,15 @@ class AsyncCoterie:
             for name, value in require("changes", changes, Mapping, "a dict of properties").items()
         }
         response = (
-            await self._plain().within(timeout).send("PATCH", _properties_path(bucket), JSON_BODY, JSON.encode(fields))
+            await self._unfenced()
+            .within(timeout)
+            .send("PATCH", _properties_path(bucket), JSON_BODY, JSON.encode(fields))
         )
         return parse(response.content, "n", True)
 
     async def delete_properties(self, bucket: str, *, timeout: Duration | None = None) -> None:
         """Restores a bucket's default properties. Its keys stay."""
-        await self._plain().within(timeout).send("DELETE", _properties_path(bucket))
+        await self._unfenced().within(timeout).send("DELETE", _properties_path(bucket))
 
     async def send(
         self,
@@ -307,8 +321,11 @@ class AsyncCoterie:
     def _strong(self) -> Sender:
         return self._sender.without(*CONSISTENCY)
 
-    def _plain(self) -> Sender:
-        return self._strong().without(FENCE)
+    def _unfenced(self, subject: str = "bucket properties") -> Sender:
+        """For the requests in which a node would ignore the fence."""
+        if FENCE in self._sender.headers:
+            raise ValueError(f"{FENCE} cannot guard {subject}; use a client without it")
+        return self._strong()
 
 
 def _properties_path(bucket: str) -> str:

@@ -3,12 +3,14 @@
 import select
 import socket
 import sys
+from collections.abc import Mapping
 from contextlib import suppress
 from threading import Lock
 from typing import NamedTuple
 from urllib.parse import quote, urlsplit
 
-from ._response import Response
+from ._response import CLUSTER, Response
+from ._version import USER_AGENT
 
 MAX_IDLE_PER_NODE = 64
 MAX_IDLE_SECONDS = 5
@@ -22,6 +24,7 @@ class Address(NamedTuple):
     port: int
     authority: str
     prefix: str
+    cluster: str = ""  # what each connection to a discovered address must confirm before it carries a request
 
     @classmethod
     def of(cls, url: str) -> "Address":
@@ -34,6 +37,15 @@ class Address(NamedTuple):
         port = default if parts.port is None else parts.port
         authority = name if port == default else f"{name}:{port}"
         return cls(parts.scheme, host, port, authority, quote(parts.path, safe="/%:@!$&'()*+;="))
+
+    def confirmation(self) -> bytes:
+        """The first request on such a connection. It does not name the cluster, because some servers echo headers."""
+        headers = "".join(f"{name}: {value}\r\n" for name, value in ({"host": self.authority} | USER_AGENT).items())
+        return f"GET /health/live HTTP/1.1\r\n{headers}\r\n".encode()
+
+    def require_cluster(self, headers: Mapping[str, str]) -> None:
+        if headers.get(CLUSTER) != self.cluster:
+            raise ConnectionError(f"it does not name the cluster {self.cluster}")
 
 
 class Exchange:

@@ -70,6 +70,8 @@ class Connection:
         if not http.sock:
             http.timeout = max(exchange.connect_timeout, _MIN_TIMEOUT)
             http.connect()
+            if exchange.address.cluster:
+                self._confirm(exchange.address)
         sock: socket.socket = http.sock
         if timeout != sock.gettimeout():
             sock.settimeout(None if timeout is None else max(timeout, _MIN_TIMEOUT))
@@ -94,6 +96,15 @@ class Connection:
         if response.fields.get("Content-Encoding") == "gzip":
             content = gzip.decompress(content)
         return Response(response.status, response.fields, content)
+
+    def _confirm(self, address: Address) -> None:
+        self.http.sock.sendall(address.confirmation())
+        with _Response(self.http.sock) as response:
+            response.begin()
+            address.require_cluster(response.fields)
+            if response.will_close:
+                raise HTTPException("the node has closed the connection")
+            response.read()
 
 
 class Pool:

@@ -36,6 +36,9 @@ class IO(Protocol):
     async def wait(self, tasks: Collection[Any], seconds: float) -> None:
         """Returns when one of this I/O's tasks has ended, or the time is up."""
 
+    async def look_up(self, host: str) -> set[object]:
+        """Returns the IP addresses of a host, or raises an `OSError`."""
+
     async def admit(self, url: str, seconds: float, give_up: Callable[[], bool]) -> bool:
         """Waits until a node has room for another request, and returns whether it has. If so, `leave` must follow."""
 

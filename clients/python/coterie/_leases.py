@@ -103,7 +103,7 @@ class Lease:
         try:
             holder = parse((await sender.send("GET", self._path, wait=0)).content, "token")
         except CoterieError as error:
-            if error.status != 404:
+            if error.code != "not-found":
                 raise
             return 0
         return int(holder["token"]) if self._is_owner_unique and holder.get("owner") == self._owner else 0

@@ -30,11 +30,11 @@ def _reports_sickness(response: Response) -> bool:
 
 class Node:
     def __init__(self, url: str, io: IO, cluster: str | None = None) -> None:
-        """A discovered member has a `cluster`, so that another cluster at its address rejects its requests."""
+        """A discovered member has a `cluster`, because another cluster or program may take its address."""
         self.is_discovered = cluster is not None
         self.headers = {"coterie-cluster": cluster} if cluster else {}
         self.url = url.rstrip("/")
-        self.address = Address.of(url)
+        self.address = Address.of(url)._replace(cluster=cluster or "")
         self.region: str | None = None
         self.identified = self.failed = self.sick = False
         self.ready = True  # A node that is cut off is not ready, but still serves sloppy quorums.

@@ -5,6 +5,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+CLUSTER = "Coterie-Cluster"
+
 
 @dataclass(slots=True)
 class Response:
@@ -21,3 +23,15 @@ class Response:
 
     def json(self) -> Any:
         return json.loads(self.content)
+
+
+def is_from_node(response: Response) -> bool:
+    """Nodes name their cluster, unlike a proxy or another program at their address."""
+    return CLUSTER in response.headers or _is_from_release_0_10(response)
+
+
+def _is_from_release_0_10(response: Response) -> bool:
+    """Nodes of 0.10 do not name their cluster. Delete this when their support ends."""
+    return response.headers.get("Cache-Control") in ("no-store", "no-cache") and (
+        response.status_code == 204 or response.headers.get("Cross-Origin-Resource-Policy") == "same-origin"
+    )

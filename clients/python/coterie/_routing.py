@@ -4,6 +4,7 @@ The ring only selects a node, which routes the request by its own ring, so a sta
 """
 
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import suppress
 from math import inf
 from threading import Lock
 from time import monotonic
@@ -28,7 +29,9 @@ Send = Callable[[Request], Awaitable[Response]]
 class Router:
     """Requests trigger the fetches and the probes, but never wait for them."""
 
-    def __init__(self, given: Sequence[Node], selector: NodeSelector, io: IO, send: Send) -> None:
+    def __init__(self, given: Sequence[Node], selector: NodeSelector, io: IO, send: Send, is_forced: bool) -> None:
+        """Unless it `is_forced`, it routes only once a given URL has turned out to be a member's own address."""
+        self._may_leave_urls = is_forced
         self._given = {node.address: node for node in given}
         self._scheme = "https" if any(node.address.scheme == "https" for node in given) else "http"
         self._selector = selector
@@ -39,7 +42,7 @@ class Router:
         self._has_failed = False
         self._epoch = ""
         self._source: object = None  # what the replicas were computed from
-        self._members: dict[tuple[str, Address], Node] = {}  # by cluster and address
+        self._members: dict[Address, Node] = {}
         self._region: str | None = None
         self._replicas: list[list[Node]] = []  # by partition
 
@@ -89,6 +92,10 @@ class Router:
 
     async def _fetch(self, get: Callable[[str], Awaitable[Any]]) -> None:
         cluster = await get("/v1/cluster")
+        self._may_leave_urls = self._may_leave_urls or await self._is_given_a_member(cluster)
+        if not self._may_leave_urls:
+            # A tunnel or a proxy may encrypt or filter the requests.
+            raise LookupError("no URL is an address that a member announces")
         regions = {member["id"]: member["region"] for member in cluster["members"]}
         region = self._selector.own_region() or regions[cluster["self"]]
         addresses = {
@@ -105,11 +112,27 @@ class Router:
             parameters = query({"region": region}) if len(set(regions.values())) > 1 else ""
             partitions = (await get("/v1/cluster/ring" + parameters))["partitions"]
         nodes = {name: self._node(cluster["cluster"], address) for name, address in addresses.items()}
-        self._members = {(cluster["cluster"], node.address): node for node in nodes.values()}
+        self._members = {node.address: node for node in nodes.values()}
         self._region, self._epoch, self._source = region, str(cluster["epoch"]), source
         self._replicas = [[nodes[name] for name in each["preferenceList"] if name in nodes] for each in partitions]
 
     def _node(self, cluster: str, authority: str) -> Node:
         """Keeps what is known about an address."""
         node = Node(f"{self._scheme}://{authority}", self._io, cluster)
-        return self._given.get(node.address) or self._members.get((cluster, node.address)) or node
+        return self._given.get(Address.of(node.url)) or self._members.get(node.address) or node
+
+    async def _is_given_a_member(self, cluster: Any) -> bool:
+        """Other spellings of a host count only for the member that has responded, because lookups can be slow."""
+        for member in cluster["members"]:
+            for given in self._given:
+                with suppress(OSError, ValueError):
+                    announced = Address.of(f"{self._scheme}://{member.get('http') or ''}")
+                    if given.port == announced.port and (
+                        given.host == announced.host
+                        or (member["id"] == cluster["self"] and await self._is_same_host(given, announced))
+                    ):
+                        return True
+        return False
+
+    async def _is_same_host(self, first: Address, second: Address) -> bool:
+        return bool(await self._io.look_up(first.host) & await self._io.look_up(second.host))

@@ -1,7 +1,7 @@
 """What a client, a view or one call adds to its requests."""
 
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from inspect import isawaitable
 from math import inf
 from random import uniform
@@ -46,6 +46,7 @@ class Sender:
     outlives_client: bool = False
     once_bucket: str = "coterie-once"
     once_ttl: float = 86_400
+    defaults: dict[str, str] = field(default_factory=dict)  # the constructor's headers, which a view may replace
 
     def within(self, timeout: Duration | None) -> "Sender":
         return self if timeout is None else replace(self, deadline=monotonic() + seconds("timeout", timeout))
@@ -56,6 +57,21 @@ class Sender:
 
     def without(self, *names: str) -> "Sender":
         return replace(self, headers={name: value for name, value in self.headers.items() if name not in names})
+
+    def including(self, view: "Sender") -> "Sender":
+        """Adds the headers of a bucket that a transaction, snapshot or batch uses, such as a fence."""
+        if view.transport is not self.transport:
+            raise ValueError("the bucket belongs to another client")
+        if view.headers == self.headers:
+            return self
+        merged = dict(self.headers)
+        for name, value in view.headers.items():
+            replaceable = None if name == FENCE else self.defaults.get(name)
+            if merged.get(name) in (None, replaceable):
+                merged[name] = value
+            elif value not in (merged[name], replaceable):
+                raise ValueError(f"the call and its buckets have different values of {name}, but may have only one")
+        return replace(self, headers=merged)
 
     def send(
         self,

@@ -1,18 +1,20 @@
 """Transactions on strong keys."""
 
+import re
 import reprlib
 from base64 import b64encode
 from collections.abc import Callable, Coroutine
+from hashlib import sha256
 from typing import Any, TypeVar, overload
 
-from ._arguments import Expiry, expiry_fields, list_of, require
-from ._attempts import Attempt, record_name, reject_request_id, run_attempts
+from ._arguments import NO_ID, Expiry, expiry_fields, list_of, require, valid_text
+from ._attempts import Attempt, record_name, run_attempts
 from ._blocking import BlockingTransport, run
 from ._blocking_buckets import StrongBucket
 from ._buckets import AsyncStrongBucket, StrongKey
 from ._documents import Document, entry_siblings
-from ._errors import DecodeError
-from ._sender import FENCE, Sender, resolved
+from ._errors import ConflictError, DecodeError
+from ._sender import Sender, resolved
 from ._values import JSON
 
 T = TypeVar("T")
@@ -49,7 +51,9 @@ class Transaction:
             return self._value(self._key(key), self._attempt.writes)
         is_blocking = isinstance(self._attempt.sender.transport, BlockingTransport)
         require("the bucket", key, StrongBucket if is_blocking else AsyncStrongBucket, "a strong bucket of this client")
-        read = self._read(self._key(key, name))
+        named, pending = self._key(key, name), object()
+        self._attempt.pending_reads.add(pending)  # A coroutine that nobody awaits never starts.
+        read = self._read(named, pending)
         return run(read) if is_blocking else read
 
     @overload
@@ -82,14 +86,18 @@ class Transaction:
         self._attempt.delete(self._key(key, name)._name)
 
     def _key(self, key: Any, name: Any = None) -> StrongKey[Any]:
-        named = key.key(name) if isinstance(key, (StrongBucket, AsyncStrongBucket)) else key
-        self._attempt.use()
-        return _checked(self._attempt.sender, named)
+        named: StrongKey[Any] = key.key(name) if isinstance(key, (StrongBucket, AsyncStrongBucket)) else key
+        require("the key", named, StrongKey, "a strong bucket and a key, or the result of its key()")
+        self._attempt.include(named._source._sender)
+        return named
 
-    async def _read(self, key: StrongKey[T]) -> T | None:
+    async def _read(self, key: StrongKey[T], pending: object) -> T | None:
         writes = dict(self._attempt.writes)
-        if key._name not in writes:
-            await self._attempt.read(key._name)
+        try:
+            if key._name not in writes:
+                await self._attempt.read(key._name)
+        finally:
+            self._attempt.pending_reads.remove(pending)
         return self._value(key, writes)
 
     def _value(self, key: StrongKey[T], writes: dict[Any, Document]) -> T | None:
@@ -99,38 +107,54 @@ class Transaction:
         return key._source._entry(key._name._asdict() | entry).value
 
 
-def _checked(sender: Sender, key: StrongKey[T]) -> StrongKey[T]:
-    view = require("the key", key, StrongKey, "a strong bucket and a key, or the result of its key()")._source._sender
-    reject_request_id(view)
-    if view.headers.get(FENCE) not in (None, sender.headers.get(FENCE)):
-        raise ValueError(f"{key} is from a fenced view, so call transact on that view")
-    return key
+def including(sender: Sender, keys: list[StrongKey[Any]]) -> Sender:
+    for key in keys:
+        sender = sender.including(key._source._sender)
+    return sender
 
 
-async def transact(sender: Sender, keys: Any, body: Any, once: str | None) -> Any:
+async def transact(sender: Sender, keys: Any, body: Any, once: str, request: str) -> Any:
     if body is None and callable(keys):
         keys, body = (), keys
-    declared = [_checked(sender, key)._name for key in list_of("keys", keys, StrongKey)]
+    named = list_of("keys", keys, StrongKey)
+    sender, declared = including(sender, named), [key._name for key in named]
     require("body", body, Callable, "a function that takes a Transaction")
-    record = None if once is None else record_name(sender, b"transact\n", once)
+    record = None if once is NO_ID else record_name(sender, b"transact\n", once)
+    if valid_text("request", request) and not record:
+        raise ValueError("request describes the request that once identifies, but once is missing")
+    digest = _request_digest(named, request) if record else ""
 
     async def run_body(attempt: Attempt[Any]) -> Any:
-        if record and "version" in attempt.reads[record]:
-            return _recorded_result(attempt.reads[record])
+        if record and (first := attempt.recorded(record)):
+            _require_same_request(first, digest, once)
+            return _recorded_result(first)
         result = await resolved(body(Transaction(attempt)))
         if record:
-            attempt.record(record, _result_fields(result))
+            attempt.record(record, _result_fields(result, digest))
         return result
 
     return (await run_attempts(sender, [record, *declared] if record else declared, run_body, bool(record))).result
 
 
-def _result_fields(result: object) -> Document:
+def _request_digest(keys: list[StrongKey[Any]], description: str) -> str:
+    """It is the same in all clients."""
+    lines = sorted({f"{key.bucket}/{key.key.encode(errors='surrogateescape').hex()}\n" for key in keys})
+    return sha256("".join([*lines, "\n", description]).encode()).hexdigest()
+
+
+def _require_same_request(record: Document, digest: str, once: str) -> None:
+    """A record that names no request, because 0.10 has written it or it is erased, matches any."""
+    if (named := re.search(r";\s*request=([0-9a-f]+)", record["contentType"])) and named[1] != digest:
+        detail = f"once is {once!r}, but a transaction with other keys or another description has already used that id"
+        raise ConflictError("id-in-use", detail, 409)
+
+
+def _result_fields(result: object, digest: str) -> Document:
     body = JSON.encode(result)
     # Unlike ==, repr tells an enum or a Decimal from the plain value that a repeated call would return.
     if repr(JSON.decode(body)) != repr(result):
         raise TypeError(f"with once, the result must be plain JSON, but {reprlib.repr(result)} would come back changed")
-    return {"contentType": JSON.content_type, "base64": b64encode(body).decode()}
+    return {"contentType": f"{JSON.content_type}; request={digest}", "base64": b64encode(body).decode()}
 
 
 def _recorded_result(record: Document) -> Any:

@@ -19,7 +19,7 @@ from ._errors import RETRIABLE, CoterieError, UnavailableError, is_absent, is_un
 from ._io import CHECK_INTERVAL, IO, Task, Work
 from ._nodes import PROBE_INTERVAL, HedgeBudget, Node, NodeSelector
 from ._request import ATTEMPT, Request
-from ._response import Response
+from ._response import CLUSTER, Response, is_from_node
 from ._routing import Router
 from ._version import USER_AGENT
 
@@ -54,7 +54,7 @@ class Transport(ABC):
         attempts: int,
         region: str | None,
         fail_over: bool,
-        direct_routing: bool,
+        direct_routing: bool | None,
     ) -> None:
         self.headers = _HEADERS | _lower_case(headers)
         self.timeout = timeout
@@ -113,8 +113,8 @@ class Transport(ABC):
         given = [Node(url, io) for url in self._urls]
         nodes = NodeSelector(given, self._region, self._fail_over)
         # A path prefix shows that a proxy is meant to get the requests.
-        is_direct = self._direct_routing and not any(node.address.prefix for node in given)
-        router = Router(given, nodes, io, self.send) if is_direct else None
+        is_direct = self._direct_routing is not False and not any(node.address.prefix for node in given)
+        router = Router(given, nodes, io, self.send, bool(self._direct_routing)) if is_direct else None
         # setdefault is atomic. A lock could have been held at the fork.
         return self._states.setdefault(owner, _State(io, nodes, HedgeBudget(), router))
 
@@ -128,6 +128,17 @@ class Transport(ABC):
 
 def _lower_case(headers: dict[str, str]) -> dict[str, str]:
     return {name.lower(): value for name, value in headers.items()}
+
+
+def _is_success(response: Response) -> bool:
+    return response.status_code <= 300 or response.status_code == 304
+
+
+def _describe_foreign(response: Response) -> str:
+    return (
+        f"the response with the status {response.status_code} does not name a Coterie cluster; check the URL, and that"
+        f" proxies pass on {CLUSTER}"
+    )
 
 
 @dataclass(slots=True, eq=False)
@@ -341,6 +352,8 @@ class _Call:
         node, outcome = attempt.node, attempt.exchange.outcome
         attempt.stop()
         self.running.remove(attempt)
+        if isinstance(outcome, Response) and _is_success(outcome) and not is_from_node(outcome):
+            outcome = ConnectionError(_describe_foreign(outcome))
         if isinstance(outcome, Exception):
             node.failed |= not self.has_ended
             if attempt.exchange.was_sent and not self.is_read:
@@ -353,11 +366,17 @@ class _Call:
     def on_response(self, node: Node, response: Response) -> Response | CoterieError:
         node.on_response(response)
         status = response.status_code
-        if status <= 300 or (self.is_read and (status == 304 or is_absent(response))):
+        may_have_applied = self.may_have_applied or bool(self.running)
+        if status in (404, 412) and not is_from_node(response):
+            # The caller would take these for a missing key or a failed condition.
+            detail = f"{node.url}: {_describe_foreign(response)}"
+            error = CoterieError(f"http-{status}", detail, status, may_have_applied and not self.is_read)
+        elif status <= 300 or (self.is_read and status == 304):
             return response
-        if self.request.may_be_missing and is_absent(response):
+        elif (self.is_read or self.request.may_be_missing) and is_absent(response):
             return response
-        error = problem(response, self.is_read, self.may_have_applied or bool(self.running))
+        else:
+            error = problem(response, self.is_read, may_have_applied)
         if status >= 500 and self.uses_probes:
             node.probe(CHECK_INTERVAL)
         header = response.headers.get("Retry-After", "")

@@ -47,7 +47,7 @@ class Handler(BaseHTTPRequestHandler):
         self.server.received.release()
         self.server.running.wait()
         body = "\n".join(json.dumps(self.server.run(json.loads(line)["key"])) for line in lines).encode()
-        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nCoterie-Cluster: c\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 
 
 class Shared:

@@ -149,7 +149,6 @@ class Calls(TestCase):
     def test_a_block_releases_its_lock_or_reports_the_loss(self) -> None:
         with self.assertRaises(KeyError), client.lock(self.name, ttl=60) as lock:
             key = lock.fenced().strong_bucket(self.name, codec=BYTES).key("k")
-            self.assertRaisesRegex(ValueError, "fenced view", client.transact, [key], lambda tx: None)
             lock.fenced().transact([key], lambda tx: tx.put(key, b"1"))
             raise KeyError
         lost = Event()

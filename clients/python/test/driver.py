@@ -68,13 +68,16 @@ class Driver:
 
     def use(self, name: str, settings: dict[str, Any]) -> None:
         self.expires = timedelta(seconds=int(settings.pop("ttl"))) if "ttl" in settings else None
+        if "once" in settings:
+            self.client = self.client.with_once(bucket=settings.pop("once"))
+        view = self.client.with_headers({"Coterie-Fence": settings.pop("fence")} if "fence" in settings else {})
         options = Options(
             resend=not settings.pop("resend", ""), fail_on_partial=bool(settings.pop("partial", "")), **settings
         )
-        self.lists = self.client.bucket(name, lambda a, b: sorted({*a, *b}), options=options)
-        self.texts = self.client.bucket(name, lambda a, b: "|".join(sorted([a, b])), codec=TEXT)
-        self.strong = self.client.strong_bucket(name)
-        self.maps = self.client.maps(name, options=options)
+        self.lists = view.bucket(name, lambda a, b: sorted({*a, *b}), options=options)
+        self.texts = view.bucket(name, lambda a, b: "|".join(sorted([a, b])), codec=TEXT)
+        self.strong = view.strong_bucket(name)
+        self.maps = view.maps(name, options=options)
 
     def see(self, entry: Versioned[list[str]]) -> str:
         self.seen = entry
@@ -193,9 +196,18 @@ class Driver:
             case "delete-all":
                 return await done(bucket.delete_all())
             case "snapshot":
-                return self.entries(await done(self.strong.snapshot(key, *words)))
+                return self.entries(await done(client.snapshot([self.strong.key(each) for each in (key, *words)])))
             case "transact":
                 return await concurrently(lambda item: self.append_to_all([key, words[0]], item), words[1:])
+            case "transact-get":
+                return " ".join(sorted(await done(client.transact(lambda tx: tx.get(self.strong, key))) or ["missing"]))
+            case "transact-put":
+                return await done(client.transact(lambda tx: tx.put(self.strong, key, words)))
+            case "transact-once":
+                keys, request = [self.strong.key(each) for each in words[2:]], words[0].replace("-", "")
+                return await done(client.transact(keys, lambda tx: words[1], once=key, request=request)) or "nothing"
+            case "update-once":
+                return self.see(await done(self.strong.update(key, lambda old: words[1:], once=words[0])))
             case "properties":
                 return (await done(client.properties(key))).get("changes", "none")
             case "enable-feed":
@@ -305,6 +317,10 @@ async def main() -> None:
             print(await driver.run(*line.split()), flush=True)
         except CoterieError as error:
             print(describe(error), flush=True)
+        except ValueError as error:
+            if "Coterie-Fence" not in str(error):
+                raise
+            print("invalid fence", flush=True)
 
 
 asyncio.run(main())

@@ -66,7 +66,9 @@ class Handler(BaseHTTPRequestHandler):
         else:
             status = node.statuses.pop(0) if node.statuses else 200
             text = json.dumps(node.lock | {"token": 1, "status": 204, "events": [], "cursor": "c"}).encode()
-            self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: %d\r\n\r\n%s" % (status, len(text), text))
+            self.wfile.write(
+                b"HTTP/1.1 %d X\r\nCoterie-Cluster: c\r\nContent-Length: %d\r\n\r\n%s" % (status, len(text), text)
+            )
 
     do_HEAD = do_PUT = do_POST = do_PATCH = do_DELETE = do_GET
 

@@ -45,7 +45,9 @@ class OneValue(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         kind, body = self.stored
-        headers = f"HTTP/1.1 200 OK\r\nContent-Type: {kind}\r\nContent-Length: {len(body)}\r\n\r\n"
+        headers = (
+            f"HTTP/1.1 200 OK\r\nCoterie-Cluster: c\r\nContent-Type: {kind}\r\nContent-Length: {len(body)}\r\n\r\n"
+        )
         self.wfile.write(headers.encode() + body)
 
     def do_POST(self) -> None:
@@ -54,7 +56,7 @@ class OneValue(BaseHTTPRequestHandler):
 
     def do_PUT(self) -> None:
         OneValue.stored = self.headers["Content-Type"], self.rfile.read(int(self.headers["Content-Length"]))
-        self.wfile.write(b"HTTP/1.1 204 No Content\r\n\r\n")
+        self.wfile.write(b"HTTP/1.1 204 No Content\r\nCoterie-Cluster: c\r\n\r\n")
 
 
 server = ThreadingHTTPServer(("127.0.0.1", 0), OneValue)

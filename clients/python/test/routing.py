@@ -23,6 +23,7 @@ from coterie._sender import resolved
 URLS = os.environ["NODES"].split(",")
 TIMEOUT = 600  # longer than the alarm, so no test can pass by waiting for it
 KEY = "/v1/kv/b/k"
+CONFIRMATION = "/health/live", None, None
 
 
 class Placement(TestCase):
@@ -79,6 +80,7 @@ class Member(ThreadingHTTPServer):
         self.members: list[Member] = []
         self.statuses: dict[str, int] = {}  # by path; 0 closes the connection
         self.is_frozen = False
+        self.connections: list[socket.socket] = []
         self.received: list[tuple[str, str | None, str | None]] = []  # the path, the cluster and the access token
         Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
 
@@ -103,6 +105,10 @@ class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     server: Member
 
+    def setup(self) -> None:
+        super().setup()
+        self.server.connections.append(self.connection)
+
     def do_GET(self) -> None:
         node, cluster = self.server, self.headers["Coterie-Cluster"]
         node.received.append((self.path, cluster, self.headers["Authorization"]))
@@ -111,8 +117,9 @@ class Handler(BaseHTTPRequestHandler):
         status, document = node.statuses.get(self.path, 200), node.document(self.path)
         headers = f"Coterie-Region: {node.region}\r\nCoterie-Health: {node.health}\r\n" if node.region else ""
         headers += f"Coterie-Epoch: {node.epoch}\r\n" if KEY in self.path else ""
-        if cluster not in (None, node.cluster):
+        if node.cluster and cluster not in (None, node.cluster):
             status, headers, document = 503, "", {"type": "urn:coterie:problem:not-ready"}
+        headers += f"Coterie-Cluster: {node.cluster}\r\n" if node.cluster else ""
         if status:
             body = json.dumps(document)
             self.wfile.write(f"HTTP/1.1 {status} X\r\n{headers}Content-Length: {len(body)}\r\n\r\n{body}".encode())
@@ -167,8 +174,8 @@ class Shared:
 
         async def test_a_member_gets_the_token_only_after_a_probe_and_always_the_cluster(self) -> None:
             self.assertEqual(await self.connect(), "replica")
-            self.assertEqual(self.replica.received[0], ("/health/ready", "ours", None))
-            self.assertEqual(set(self.replica.received[1:]), {(KEY, "ours", "Bearer secret")})
+            self.assertEqual(self.replica.received[:2], [CONFIRMATION, ("/health/ready", "ours", None)])
+            self.assertEqual(set(self.replica.received[2:]), {(KEY, "ours", "Bearer secret")})
             self.assertEqual(self.given.paths().count("/v1/cluster/ring"), 1)
 
         async def test_an_option_or_a_path_prefix_turns_it_off(self) -> None:
@@ -177,20 +184,29 @@ class Shared:
             self.assertEqual(set(self.given.paths()), {KEY, "/proxy" + KEY})
 
         async def test_another_cluster_or_program_gets_only_one_probe(self) -> None:
-            self.replica.cluster = "theirs"
-            self.assertEqual(await self.connect(), "given")
-            self.replica.cluster = "ours"
-            self.replica.statuses["/health/ready"] = 0
-            self.assertEqual(await self.connect(), "given")
-            self.replica.statuses.clear()
-            with patch.object(Member, "document", self.listing_replica_in_the_east()):
-                self.replica.region = ""
+            for self.replica.cluster in "theirs", "":
                 self.assertEqual(await self.connect(), "given")
-            self.assertEqual(self.replica.received, 3 * [("/health/ready", "ours", None)])
+            self.replica.cluster = "ours"
+            self.replica.statuses["/health/live"] = 0
+            self.assertEqual(await self.connect(), "given")
+            self.assertEqual(self.replica.received, 3 * [CONFIRMATION])
 
-        def listing_replica_in_the_east(self) -> Callable[[Member, str], object]:
-            document, cluster = Member.document, self.given.document("/v1/cluster")
-            return lambda node, path: cluster if path == "/v1/cluster" else document(node, path)
+        async def test_a_program_that_takes_a_members_address_gets_neither_the_token_nor_a_write(self) -> None:
+            self.assertEqual(await self.connect(attempts=1), "replica")
+            self.replica.cluster, self.replica.received = "", []
+            for connection in self.replica.connections:
+                connection.shutdown(socket.SHUT_RDWR)
+            self.assertEqual(await self.responder("PUT"), "given")
+            self.assertEqual(set(self.replica.received), {CONFIRMATION})
+
+        async def test_a_client_leaves_a_tunnel_only_if_it_is_told_to(self) -> None:
+            for self.given.address in "127.0.0.1:1", f"127.0.0.2:{self.given.server_port}":
+                self.assertEqual(await self.connect(), "given")
+            self.assertEqual(self.replica.received, [])
+            self.assertEqual(await self.connect(direct_routing=True), "replica")
+
+        async def test_another_name_of_a_member_is_no_tunnel(self) -> None:
+            self.assertEqual(await self.connect(self.given.url.replace("127.0.0.1", "localhost")), "replica")
 
         async def test_no_call_waits_for_a_silent_member(self) -> None:
             self.replica.is_frozen = True

@@ -4,6 +4,7 @@ import asyncio
 import json
 import os
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from hashlib import sha256
@@ -267,6 +268,41 @@ class Shared:
                     if time == LATER:
                         self.assertEqual((rival.get("a").value, rival.get("a").expires_at), (2, LATER))
 
+        async def test_an_id_that_is_none_is_an_error(self) -> None:
+            maps, batch = self.client.maps(self.name), self.client.batch()
+            calls: list[Callable[[], object]] = [
+                lambda: self.bank.update("k", lambda old: 1, once=None),
+                lambda: self.client.transact(lambda tx: None, once=None),
+                lambda: self.client.transact(lambda tx: None, once="id", request=None),
+                lambda: maps.update("k", increment={"n": 1}, once=None),
+                lambda: batch.update(maps, "k", increment={"n": 1}, once=None),
+            ]
+            for call in calls:
+                with self.assertRaisesRegex(TypeError, "(once|request) is None"):
+                    await resolved(call())
+            with self.assertRaisesRegex(ValueError, "once is missing"):
+                await resolved(self.client.transact(lambda tx: None, request="pay"))
+            self.assertEqual(self.sent, [])
+
+        async def test_the_headers_of_a_bucket_act_or_fail_the_call(self) -> None:
+            first, second = (self.bank.with_headers({"X-Tenant": name}) for name in "ab")
+            await resolved(self.client.transact(lambda tx: tx.put(first, "k", 1)))
+            self.assertEqual(self.sent[-1].headers["X-Tenant"], "a")
+
+            def swallow(tx: Transaction) -> None:
+                tx.put(first, "k", 2)
+                with suppress(ValueError):
+                    tx.put(second, "other", 2)
+
+            with self.assertRaisesRegex(ValueError, "different values of X-Tenant"):
+                await resolved(self.client.transact(swallow))
+            with self.assertRaisesRegex(ValueError, "another client"):
+                await resolved(self.client.transact(lambda tx: tx.put(self.rival, "k", 3)))
+            with self.assertRaisesRegex(ValueError, "different values of X-Tenant"):
+                ordinary = self.client.bucket(self.name).with_headers({"X-Tenant": "a"})
+                self.client.with_headers({"X-Tenant": "b"}).batch().add(ordinary, "k", 1)
+            self.assertEqual(self.rival.get("k").value, 1)
+
 
 class Blocking(Shared.Rules):
     kind = Coterie
@@ -296,6 +332,26 @@ class Asyncio(Shared.Rules):
         self.faults[2] = late
         await self.transact(both)
         self.assertEqual(seen, [True, True])
+
+    async def test_a_function_that_leaves_a_read_behind_writes_nothing(self) -> None:
+        async def lower(tx: Transaction) -> None:
+            tx.put(self.bank, "tea", (await tx.get(self.bank, "tea") or 0) - 1)
+
+        left: list[Any] = []
+        starts: list[Callable[[Transaction], Any]] = [
+            lambda tx: tx.get(self.bank, "tea"),
+            lambda tx: asyncio.create_task(lower(tx)),
+        ]
+        for start in starts:
+
+            def order(tx: Transaction) -> None:
+                left.append(start(tx))
+                tx.put(self.bank, "order", 1)
+
+            with self.assertRaisesRegex(RuntimeError, "must wait for all its reads"):
+                await self.client.transact(order)
+        await asyncio.gather(*left, return_exceptions=True)
+        self.assertEqual([self.rival.get(key).value for key in ("order", "tea")], [None, None])
 
 
 main()

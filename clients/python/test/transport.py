@@ -74,7 +74,7 @@ class Handler(BaseHTTPRequestHandler):
             self.server.hung_up.release()
         else:
             headers = b"Coterie-Health: %s\r\nPort: %d" % (self.server.health, self.server.server_port)
-            self.wfile.write(b"HTTP/1.1 204 No Content\r\n%s\r\n\r\n" % headers)
+            self.wfile.write(b"HTTP/1.1 204 No Content\r\nCoterie-Cluster: c\r\n%s\r\n\r\n" % headers)
 
     do_POST = do_PUT = do_DELETE = do_GET
 
@@ -191,12 +191,13 @@ class Shared:
         async def test_a_truncated_response_is_no_success(self) -> None:
             self.connect((node := MockNode()).url)
             for rest in b"Coterie-Con", b"A: b\r\n", b"Content-Length: 9\r\n\r\nhalf":
-                node.last_words = b"HTTP/1.1 200 OK\r\n" + rest
+                node.last_words = b"HTTP/1.1 200 OK\r\nCoterie-Cluster: c\r\n" + rest
                 await self.fails(request("PUT"), "unreachable", True)
 
         async def test_a_proxy_may_compress_a_response_and_send_it_in_chunks(self) -> None:
             self.connect((node := MockNode()).url + "/preéfix")
             body, headers = gzip.compress(b"a: b\n"), b"content-encoding: gzip\r\nTransfer-Encoding: chunked\r\nA:b:c "
+            headers += b"\r\nCoterie-Cluster: c"
             node.last_words = b"HTTP/1.1 200 OK: yes\r\n%s\r\n\r\n%x\r\n%s\r\n0\r\n\r\n" % (headers, len(body), body)
             response = await self.send(request("POST", "%2E%2E%2F?a=%26"))
             self.assertEqual((response.text, response.headers["a"].strip()), ("a: b\n", "b:c"))

@@ -19,6 +19,13 @@ export function rejectUnknown(options: object, kind = "option"): void {
   if (name !== undefined) throw new TypeError(`the ${kind} '${name}' is unknown`);
 }
 
+/** An id that is undefined usually stands for one that the caller's own request lacks, so it must not mean "none". */
+export function requireDefined<T extends object>(options: T, ...names: (keyof T & string)[]): T {
+  const name = names.find((each) => each in record(options) && (options[each] ?? undefined) === undefined);
+  if (name) throw invalid(name, options[name], "text, or be left out");
+  return options;
+}
+
 export function requireFunction(what: string, value: unknown): void {
   if (typeof value !== "function") throw invalid(what, value, "a function");
 }

@@ -1,4 +1,4 @@
-import { invalid, nonEmpty, record } from "./arguments.js";
+import { invalid, nonEmpty, requireDefined } from "./arguments.js";
 import { type BatchResult, BatchSender, type Item } from "./batch-sender.js";
 import { Bucket } from "./buckets.js";
 import { withOutcome } from "./errors.js";
@@ -60,7 +60,7 @@ export class Batch {
     options: Omit<MapUpdateOptions, keyof CallOptions> = {},
   ): this {
     if (!(maps instanceof MapBucket)) throw invalid("the bucket", maps, "a result of maps()");
-    const { once, seen, ...expiry } = record(options);
+    const { once, seen, ...expiry } = requireDefined(options, "once");
     const effective = effectiveChanges(changes, expiry.ttl !== undefined || !!expiry.expiresAt, seen);
     const id = requestId(once) ?? requestId(!!effective?.increment && maps.resends);
     const fields: Fields = { op: "update", id, context: seen?.version, ...expiryFields(expiry) };
@@ -95,6 +95,8 @@ export class Batch {
     const sender = new BatchSender(this.scope.begin(options));
     while (this.sending) await sender.scope.deadline.bound(this.sending);
     const items = [...this.items];
+    // The flush may have headers of its own, and a conflict must not end it halfway.
+    for (const view of new Set(items.map(({ bucket }) => bucket.scope))) sender.scope.including(view);
     const flushed = sender
       .flush(items)
       .then((results) => {
@@ -121,6 +123,7 @@ export class Batch {
     if (!(bucket instanceof Bucket || bucket instanceof MapBucket)) {
       throw invalid("the bucket", bucket, "a result of bucket() or maps()");
     }
+    this.scope.including(bucket.scope);
     const id = `${bucket.name}/${nonEmpty("the key", key)}`;
     const isRead = fields?.op === "get";
     const isRepeatable = bucket.resends && !(fields?.overwrite || fields?.op === "update");

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { invalid, nonEmpty, record, requireFunction } from "./arguments.js";
+import { invalid, nonEmpty, requireDefined, requireFunction } from "./arguments.js";
 import {
   bytesOf,
   CHARSET,
@@ -38,6 +38,9 @@ import {
   stringify,
   text,
 } from "./values.js";
+
+/** The record of an update whose key is deleted or expired. */
+const ERASED = "application/vnd.coterie.erased";
 
 abstract class Values<T> extends Keys<T> {
   constructor(
@@ -199,7 +202,7 @@ export class StrongBucket<T> extends Values<T> {
     change: (value?: T) => T | Promise<T>,
     options: StrongUpdateOptions = {},
   ): Promise<Versioned<T>> {
-    const { once, ...others } = record(options);
+    const { once, ...others } = requireDefined(options, "once");
     if (once === undefined) return super.update(key, change, others);
     requireFunction("change", change);
     const { ttl, expiresAt, ...call } = others;
@@ -208,9 +211,10 @@ export class StrongBucket<T> extends Values<T> {
     const raw = octets(segment("the key", key));
     const recorded = recordName(scope, Buffer.from(`update\n${this.name}\n${raw.length}\n${raw}`, "latin1"), once);
     const body = async (attempt: Attempt) => {
-      const first = attempt.entry(recorded);
-      const seen = this.merged(key, siblingsOf(first.version ? first : attempt.entry(name)));
-      if (first.version) return seen;
+      const first = attempt.recorded(recorded);
+      if (first?.contentType === ERASED) return undefined;
+      const seen = this.merged(key, siblingsOf(first ?? attempt.entry(name)));
+      if (first) return seen;
       const value = await change(seen.value);
       const fields = this.valueFields(seen, value, { ttl, expiresAt });
       attempt.put(name, fields);
@@ -218,6 +222,7 @@ export class StrongBucket<T> extends Values<T> {
       return { key, value };
     };
     const [result, attempt] = await runAttempts(scope, [recorded, name], body, true);
+    if (!result) return { key };
     const version = attempt.version ?? attempt.entry(recorded).version;
     let current: (Partial<Entry> & Pick<Expiry, "ttl">) | undefined = attempt.entry(name);
     if (attempt.version) {

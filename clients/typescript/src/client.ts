@@ -1,4 +1,12 @@
-import { invalid, nonEmpty, record, rejectUnknown, requireFunction, requireIntegers } from "./arguments.js";
+import {
+  invalid,
+  nonEmpty,
+  record,
+  rejectUnknown,
+  requireDefined,
+  requireFunction,
+  requireIntegers,
+} from "./arguments.js";
 import { Batch } from "./batch.js";
 import { Bucket, StrongBucket } from "./buckets.js";
 import { segment } from "./escaping.js";
@@ -33,7 +41,10 @@ export interface ClientOptions {
   /** The region in which the client stays. The default is that of the first ready node. */
   region?: string | undefined;
   failOverToOtherRegions?: boolean;
-  /** Sends a request to a replica of its key, at that member's own address. The default is true without `fetch`. */
+  /**
+   * Sends a request to a replica of its key, at that member's own address. By default, the client does so only if a URL
+   * is an address that a member announces, and never with `fetch`.
+   */
   directRouting?: boolean;
   /** Further headers for every request. */
   headers?: Record<string, string>;
@@ -116,20 +127,22 @@ export class Coterie {
       headers,
       tls,
       fetch = tls || globalThis.fetch === originalFetch ? undefined : globalThis.fetch,
-      directRouting = !fetch,
+      directRouting = fetch ? false : undefined,
       ...unknown
     } = record(options, "the argument after the URL or the array of URLs");
     const { ca, cert, key, ...unknownTls } = record(tls ?? {}, "tls");
     rejectUnknown({ ...unknown, ...unknownTls });
     requireIntegers({ timeoutMs, attempts, maxConnections });
     if (typeof (region ?? "") !== "string") throw invalid("region", region, "a string");
-    if (typeof directRouting !== "boolean") throw invalid("directRouting", directRouting, "true or false");
+    if (directRouting !== undefined && typeof directRouting !== "boolean")
+      throw invalid("directRouting", directRouting, "true or false");
     if (fetch) requireFunction("fetch", fetch);
     if (fetch && tls) throw new TypeError("the options fetch and tls cannot be combined");
     if (token && (typeof token !== "string" || !/^[!-~]+$/.test(token.trim()))) {
       throw new TypeError("the access token must consist of visible ASCII characters");
     }
-    const connector = (url: string) => (fetch ? fetchConnector(url, fetch) : httpConnector(url, tls ?? {}));
+    const connector = (url: string, cluster?: string) =>
+      fetch ? fetchConnector(url, fetch, cluster) : httpConnector(url, tls ?? {}, cluster);
     const nodes = [urls].flat().map((url) => {
       if (typeof url !== "string" || !/^https?:\/\/[^\s,?#@]+$/.test(url) || !URL.canParse(url)) {
         throw invalid("the URL", url, "a string like http://HOST:PORT or https://HOST:PORT, or an array of them");
@@ -140,8 +153,8 @@ export class Coterie {
     if (nodes.length === 0) throw new TypeError("at least one URL is required");
     const selector = new NodeSelector(nodes, region, failOverToOtherRegions, maxConnections);
     // Only a proxy has a path prefix.
-    const routes = directRouting && nodes.every(({ url }) => new URL(url).pathname === "/");
-    const router = routes ? new Router(selector, connector, maxConnections) : undefined;
+    const routes = directRouting !== false && nodes.every(({ url }) => new URL(url).pathname === "/");
+    const router = routes ? new Router(selector, connector, maxConnections, directRouting === true) : undefined;
     const shared = { ...defaultHeaders(headers), ...(token && { authorization: `Bearer ${token.trim()}` }) };
     this.scope = new Scope(new Transport(selector, router, shared, timeoutMs, attempts, maxConnections));
   }
@@ -211,8 +224,8 @@ export class Coterie {
   transact<R>(keys: readonly AnyKey[], body: (tx: Transaction) => R, options?: TransactOptions): Promise<Awaited<R>>;
   async transact(...given: unknown[]): Promise<unknown> {
     const [keys, body, options = {}] = typeof given[0] === "function" ? [[], ...given] : given;
-    const { once, ...call } = record(options as TransactOptions);
-    return transact(this.scope.begin(call), keys as AnyKey[], body as (tx: Transaction) => unknown, once);
+    const { once, request, ...call } = requireDefined(options as TransactOptions, "once", "request");
+    return transact(this.scope.begin(call), keys as AnyKey[], body as (tx: Transaction) => unknown, once, request);
   }
 
   /** Acquires a lock, or fails with the code `locked`. Release it, or declare it with `await using`. */
@@ -235,18 +248,22 @@ export class Coterie {
   }
 
   async properties(bucket: string, options?: CallOptions): Promise<BucketProperties> {
-    return this.scope.begin(options).json<BucketProperties>({ method: "GET", target: propertiesPath(bucket) }, "n");
+    return this.forProperties(options).json<BucketProperties>({ method: "GET", target: propertiesPath(bucket) }, "n");
   }
 
   /** Changes the named properties, and returns all of them. */
   async updateProperties(bucket: string, changes: PropertyChanges, options?: CallOptions): Promise<BucketProperties> {
     const request = jsonRequest("PATCH", propertiesPath(bucket), record(changes, "the changes argument"));
-    return this.scope.begin(options).json<BucketProperties>(request, "n");
+    return this.forProperties(options).json<BucketProperties>(request, "n");
   }
 
   /** Restores the default properties, and keeps the keys. */
   async deleteProperties(bucket: string, options?: CallOptions): Promise<void> {
-    await this.scope.begin(options).send({ method: "DELETE", target: propertiesPath(bucket) });
+    await this.forProperties(options).send({ method: "DELETE", target: propertiesPath(bucket) });
+  }
+
+  private forProperties(options?: CallOptions): Scope {
+    return this.scope.begin(options).unfenced("bucket properties");
   }
 
   /** Sends any HTTP request, with failover. `target` is an escaped path and query. An error status throws. */

@@ -1,4 +1,4 @@
-import { Agent, request } from "node:http";
+import { Agent, type ClientRequest, request } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import type { Socket } from "node:net";
 import { urlToHttpOptions } from "node:url";
@@ -44,27 +44,59 @@ const BACKGROUND_CONNECT_TIMEOUT_MS = 250;
 const MAX_HEADER_BYTES = 65_536;
 const USER_AGENT = { "user-agent": `coterie-typescript/${VERSION}` };
 
-/** Unlike `fetch`, this knows whether a request was sent, and keeps its connection after a HEAD. */
-export function httpConnector(url: string, tls: TlsOptions): Connector {
+export const CLUSTER = "coterie-cluster";
+
+/** Nodes name their cluster, unlike a proxy or another program at their address. */
+export const isFromNode = (reply: Reply) => CLUSTER in reply.headers || isFromRelease010(reply);
+
+/** Nodes of 0.10 do not name their cluster. Delete this when their support ends. */
+const isFromRelease010 = ({ status, headers }: Reply) =>
+  /^no-(store|cache)$/.test(headers["cache-control"] ?? "") &&
+  (status === 204 || headers["cross-origin-resource-policy"] === "same-origin");
+
+const closedByNode = () => new Error("the node has closed the connection");
+const otherCluster = (cluster: string) => new Error(`it does not name the cluster ${cluster}`);
+
+/**
+ * Unlike `fetch`, this knows whether a request was sent, and keeps its connection after a HEAD.
+ *
+ * Another program may take a discovered address at any time, but not an open connection. So with `cluster`, a message
+ * is sent only on an idle connection, and a new one is kept only if its first response names that cluster.
+ */
+export function httpConnector(url: string, tls: TlsOptions, cluster?: string): Connector {
   const { protocol, hostname, port, path } = urlToHttpOptions(new URL(url));
   const prefix = path?.replace(/\/$/, "");
   const isSecure = protocol === "https:";
   if (isSecure) checkTls(tls);
   const agent = new (isSecure ? TlsAgent : Agent)({ ...(tls as object), keepAlive: true, timeout: IDLE_TIMEOUT_MS });
-  return ({ method, target, headers, body, isBackground }, done) => {
-    const path = prefix + target;
+  const open = ({ method, target, headers, isBackground }: Message) => {
     const outgoing = request({
       protocol,
       hostname,
       port,
       agent,
       method,
-      path,
-      headers: Object.assign({}, USER_AGENT, headers),
+      path: prefix + target,
+      headers: { ...USER_AGENT, ...headers },
       maxHeaderSize: MAX_HEADER_BYTES,
     });
-    if (isBackground) outgoing.on("socket", moveToBackground);
+    return isBackground ? outgoing.on("socket", moveToBackground) : outgoing;
+  };
+  const connector: Connector = (message, done) => {
+    const outgoing = open(message);
     let isConnected = outgoing.reusedSocket;
+    outgoing.on("error", done).on("response", (response) => {
+      const chunks: Uint8Array[] = [];
+      response.on("error", done).on("data", (chunk) => chunks.push(chunk));
+      response.on("end", () => {
+        done({ status: response.statusCode ?? 0, headers: response.headers as HeaderFields, body: join(chunks) });
+      });
+    });
+    const exchange = { wasSent: () => isConnected, abort: () => outgoing.destroy() };
+    if (!isConnected && cluster) {
+      outgoing.destroy(closedByNode());
+      return exchange;
+    }
     if (!isConnected) {
       outgoing.on("socket", (socket) => {
         isConnected = !socket.connecting && !socket.destroyed;
@@ -73,16 +105,59 @@ export function httpConnector(url: string, tls: TlsOptions): Connector {
         });
       });
     }
-    outgoing.on("error", done).on("response", (response) => {
-      const chunks: Uint8Array[] = [];
-      response.on("error", done).on("data", (chunk) => chunks.push(chunk));
-      response.on("end", () => {
-        done({ status: response.statusCode ?? 0, headers: response.headers as HeaderFields, body: join(chunks) });
-      });
-    });
-    if (body) outgoing.setHeader("content-length", body.length);
-    outgoing.end(body);
-    return { wasSent: () => isConnected, abort: () => outgoing.destroy() };
+    if (message.body) outgoing.setHeader("content-length", message.body.length);
+    outgoing.end(message.body);
+    return exchange;
+  };
+  if (!cluster) return connector;
+  // The agent would also keep the new connection of a request that was aborted before it began.
+  const keepSocketAlive = agent.keepSocketAlive.bind(agent);
+  agent.keepSocketAlive = (socket) => confirmedSockets.has(socket) && keepSocketAlive(socket);
+  const confirming: Connector = (message, done) => {
+    const hasIdle = Object.values(agent.freeSockets).some((idle) => idle?.some((socket) => !socket.destroyed));
+    if (hasIdle) return connector(message, done);
+    // It does not name the cluster, because some servers echo headers.
+    const check = open({ method: "GET", target: "/health/live", isBackground: message.isBackground });
+    return afterConfirming(check, cluster, () => confirming(message, done), done);
+  };
+  return confirming;
+}
+
+const confirmedSockets = new WeakSet<object>();
+
+/** Calls `send` once the connection of `check` is confirmed, and idle unless another request has taken it. */
+function afterConfirming(
+  check: ClientRequest,
+  cluster: string,
+  send: () => Exchange,
+  fail: (error: Error) => void,
+): Exchange {
+  let exchange: Exchange | undefined;
+  let isAborted = false;
+  const proceed = (socket: Socket) => {
+    try {
+      if (!socket.writable) throw closedByNode();
+      if (!isAborted) exchange = send();
+    } catch (error) {
+      fail(error as Error);
+    }
+  };
+  check.on("error", fail).on("response", (response) => {
+    const { socket, headers } = response.on("error", fail);
+    if (headers[CLUSTER] !== cluster) return void check.destroy(otherCluster(cluster));
+    confirmedSockets.add(socket);
+    // The agent takes the connection back right after this event.
+    check.once("close", () => process.nextTick(proceed, socket));
+    response.resume();
+  });
+  check.end();
+  return {
+    wasSent: () => exchange?.wasSent() ?? false,
+    abort() {
+      isAborted = true;
+      if (exchange) exchange.abort();
+      else check.destroy();
+    },
   };
 }
 
@@ -108,7 +183,8 @@ function join(chunks: Uint8Array[]): Uint8Array {
   return body;
 }
 
-export function fetchConnector(url: string, fetch: Fetch): Connector {
+/** `fetch` hides its connections, so with `cluster`, only the address is confirmed, by its probes. */
+export function fetchConnector(url: string, fetch: Fetch, cluster?: string): Connector {
   return ({ method, target, headers, body }, done) => {
     // fetch resolves "." and ".." even if they are escaped, so the request would go to another route.
     const dots = /\/((?:%2E){1,2})(?:[/?]|$)/.exec(target)?.[1];
@@ -117,7 +193,7 @@ export function fetchConnector(url: string, fetch: Fetch): Connector {
     // Nodes never redirect, so a redirect comes from a proxy, and must not count as a success.
     const init = {
       method,
-      headers: new Headers({ ...USER_AGENT, ...headers }),
+      headers: new Headers(Object.entries({ ...USER_AGENT, ...headers })),
       body,
       redirect: "manual",
       signal: controller.signal,
@@ -126,6 +202,8 @@ export function fetchConnector(url: string, fetch: Fetch): Connector {
     const run = async () => {
       const response = await fetch(url + target, init);
       const body = new Uint8Array(await response.arrayBuffer());
+      if (cluster && target === "/health/ready" && response.headers.get(CLUSTER) !== cluster)
+        throw otherCluster(cluster);
       return { status: response.status, headers: Object.fromEntries(response.headers), body };
     };
     run().then(done, (error) => {

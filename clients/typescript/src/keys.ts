@@ -61,7 +61,6 @@ interface PrecedingRead {
 }
 
 export const CONTEXT = "coterie-context";
-export const FENCE = "coterie-fence";
 export const OVERWRITE = "coterie-overwrite";
 export const REQUEST_ID = "coterie-request-id";
 export const OVERLAP = { "coterie-overlap": "true" };
@@ -306,7 +305,7 @@ export abstract class Keys<T> {
   protected send(scope: Scope, write: Request, headers: HeaderFields, resend: Request["resend"]): Promise<Reply> {
     const { method, target, body, mayBeMissing } = write;
     const addsValue = !this.isStrong && body !== undefined;
-    // Spreading an object and then adding fields is slower than Object.assign.
+    // Spreading an object and then adding fields is slower than Object.assign. No name here is the caller's.
     return scope.send({
       method,
       target,

@@ -3,8 +3,7 @@ import { performance } from "node:perf_hooks";
 import { asUnknown, ConflictError, type CoterieError } from "./errors.js";
 import { segment } from "./escaping.js";
 import type { HeaderFields } from "./http.js";
-import { FENCE } from "./keys.js";
-import { type CallOptions, jsonRequest, type Scope } from "./scope.js";
+import { type CallOptions, FENCE, jsonRequest, type Scope } from "./scope.js";
 import { backoffMs, type Request } from "./transport.js";
 
 const RENEWALS_PER_TTL = 3;

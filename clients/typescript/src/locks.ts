@@ -1,8 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { record, requireIntegers } from "./arguments.js";
-import { asUnknown, CoterieError, hasCode } from "./errors.js";
-import { FENCE } from "./keys.js";
+import { asUnknown, ConflictError, CoterieError, hasCode } from "./errors.js";
 import { cleanupOptions, Lease, lockPath, releaseRequest, type WithHeaders } from "./lease.js";
 import type { CallOptions, Scope } from "./scope.js";
 import type { Request, RetryTimes } from "./transport.js";
@@ -44,7 +43,7 @@ export class Acquisition<Client> {
   ) {
     const { owner, ttlMs = 10_000, waitMs = 0, ...call } = record(options);
     requireIntegers({ ttlMs, waitMs }, 0);
-    this.scope = base.without(FENCE).begin(call);
+    this.scope = base.begin(call).unfenced("a lock");
     this.owner = owner ?? `process ${process.pid} ${randomBytes(8).toString("hex")}`;
     this.isOwnerUnique = this.owner !== owner;
     this.ttlMs = ttlMs;
@@ -109,7 +108,7 @@ export class Acquisition<Client> {
       if (this.orphanToken !== undefined)
         await scope.send({ ...releaseRequest(this.name, this.orphanToken), notBefore });
     } catch (error) {
-      const isFreeOrTaken = error instanceof CoterieError && (error.status === 404 || error.status === 409);
+      const isFreeOrTaken = hasCode(error, "not-found") || error instanceof ConflictError;
       if (!isFreeOrTaken) throw error;
     }
     this.orphanToken = undefined;

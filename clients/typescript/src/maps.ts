@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from "node:crypto";
-import { invalid, record, rejectUnknown } from "./arguments.js";
+import { invalid, record, rejectUnknown, requireDefined } from "./arguments.js";
 import { bytesOf, failOnAccess, parseOutline, type Sibling } from "./documents.js";
 import { ConflictError } from "./errors.js";
 import { splitExpiry, type WriteOptions } from "./expiry.js";
@@ -8,7 +8,10 @@ import { inexactIn, inexactNumbers, markParsed } from "./numbers.js";
 import { jsonRequest } from "./scope.js";
 import { type Decoded, json, rejectRounded, text } from "./values.js";
 
-/** Reading a counter or register throws a `DecodeError` if it has an integer that JavaScript would round. */
+/**
+ * The three records have no prototype, so any name is only a field's. Reading a counter or register throws a
+ * `DecodeError` if it has an integer that JavaScript would round.
+ */
 export interface MapValue {
   counters: Record<string, number>;
   sets: Record<string, string[]>;
@@ -77,7 +80,7 @@ export function effectiveChanges(
 export class MapBucket extends Keys<MapValue> {
   /** Applies the changes atomically, removals first. An update without changes succeeds, and only sets its expiry. */
   async update(key: string, changes: MapChanges, options: MapUpdateOptions = {}): Promise<void> {
-    const { once, seen, ...others } = record(options);
+    const { once, seen, ...others } = requireDefined(options, "once");
     const [headers, call] = splitExpiry(others);
     const scope = this.scope.begin(call);
     const target = this.target(key);
@@ -106,6 +109,8 @@ export class MapBucket extends Keys<MapValue> {
       throw new ConflictError("conflict", "the key has a plain value, not a map", 409);
     const source = sibling.json ?? text.decode(bytesOf(sibling));
     const map = { counters: {}, sets: {}, registers: {}, flags: [], ...JSON.parse(source) };
+    // Otherwise a missing field such as "constructor" would read as a built-in property.
+    for (const section of [map.counters, map.sets, map.registers]) Object.setPrototypeOf(section, null);
     const inexact = inexactNumbers(source);
     if (inexact.length === 0) return { value: map, inexact };
     markParsed(map.registers, inexact);

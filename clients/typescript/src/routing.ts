@@ -1,9 +1,9 @@
+import { lookup } from "node:dns/promises";
 import { performance } from "node:perf_hooks";
-import { type Connector, type HeaderFields, isReply, type Reply } from "./http.js";
+import { CLUSTER, type Connector, type HeaderFields, isReply, type Reply } from "./http.js";
 import { Node, type NodeSelector, PROBE_INTERVAL_MS } from "./nodes.js";
 import { partitionOf } from "./placement.js";
 
-const CLUSTER = "coterie-cluster";
 const REFRESH_INTERVAL_MS = 10_000;
 const MIN_REFRESH_INTERVAL_MS = 1000;
 /** The given URLs may have been moved to another cluster, so a ring is used only while they confirm it. */
@@ -15,6 +15,7 @@ const retryDelayMs = (failures: number) => Math.min(250 * 4 ** failures, MAX_RET
 
 interface ClusterDocument {
   cluster: string;
+  self: string;
   epoch: number;
   members: { id: string; http?: string | null; region: string; state: string }[];
 }
@@ -24,7 +25,7 @@ interface RingDocument {
   partitions: { preferenceList: string[] }[];
 }
 
-/** A member at its own address, which the application has not given. Another cluster may use it now or later. */
+/** A member at its own address, which the application has not given. Another program may use it now or later. */
 export class Member extends Node {
   private failures = 0;
   private retryAt = 0;
@@ -36,12 +37,12 @@ export class Member extends Node {
   ) {
     super(url, (message, done) => {
       const { method, target, body, isBackground } = message;
-      const headers = Object.assign({ [CLUSTER]: cluster }, message.headers);
+      const headers = { [CLUSTER]: cluster, ...message.headers };
       return connect({ method, target, headers, body, isBackground }, done);
     });
   }
 
-  /** A node names its region only if it is in the cluster that the probe names. */
+  /** A probe gets a region only from a node of the expected cluster. */
   get isConfirmed(): boolean {
     return this.region !== undefined;
   }
@@ -82,8 +83,10 @@ export class Router {
 
   constructor(
     private readonly nodes: NodeSelector,
-    private readonly connector: (url: string) => Connector,
+    private readonly connector: (url: string, cluster: string) => Connector,
     private readonly maxConnections: number,
+    /** Otherwise it routes only once a given URL has turned out to be a member's own address. */
+    private mayLeaveUrls: boolean,
   ) {}
 
   /** The first healthy replica, which is a primary for every N, and the proposer of a strong key. */
@@ -130,7 +133,11 @@ export class Router {
     if (!this.nodes.usesProbes) await source.probe(true);
     const region = this.nodes.ownRegion;
     if (region === undefined) return false;
-    const { cluster, epoch, members } = await fetchDocument<ClusterDocument>(source, "/v1/cluster", headers);
+    const document = await fetchDocument<ClusterDocument>(source, "/v1/cluster", headers);
+    this.mayLeaveUrls ||= await announcesAny(document, this.nodes.given);
+    // A tunnel or a proxy may encrypt or filter the requests.
+    if (!this.mayLeaveUrls) return false;
+    const { cluster, epoch, members } = document;
     const local = members.filter((member) => member.region === region && member.state !== "removed");
     const scope = `${cluster} ${region}`;
     if (this.ring?.epoch !== epoch || this.ringScope !== scope) {
@@ -166,8 +173,26 @@ export class Router {
     if (!/^[^\s/?#@]+$/.test(address) || !URL.canParse(url)) return undefined;
     const known = this.members.get(url);
     if (known?.cluster === cluster) return known;
-    return given.find((node) => node.url === url) ?? new Member(url, this.connector(url), cluster);
+    return given.find((node) => node.url === url) ?? new Member(url, this.connector(url, cluster), cluster);
   }
+}
+
+/** Other spellings of a host count only for the member that has responded, because lookups can be slow. */
+async function announcesAny({ members, self }: ClusterDocument, given: Node[]): Promise<boolean> {
+  for (const { id, http } of members) {
+    for (const url of given.map((node) => new URL(node.url))) {
+      const announced = http && URL.parse(`${url.protocol}//${http}`);
+      if (!announced || announced.port !== url.port) continue;
+      if (announced.hostname === url.hostname) return true;
+      if (id === self && !(await addressesOf(url)).isDisjointFrom(await addressesOf(announced))) return true;
+    }
+  }
+  return false;
+}
+
+async function addressesOf({ hostname }: URL): Promise<Set<string>> {
+  const found = await lookup(hostname.replace(/^\[|]$/g, ""), { all: true }).catch(() => []);
+  return new Set(found.map(({ address }) => address));
 }
 
 async function fetchDocument<T>(node: Node, target: string, headers: HeaderFields): Promise<T> {

@@ -17,6 +17,8 @@ export interface CallOptions {
   headers?: Record<string, string> | undefined;
 }
 
+export const FENCE = "coterie-fence";
+
 const MAX_CONFLICTS = 64;
 
 export function headerFields(headers: HeaderFields = {}): HeaderFields {
@@ -59,6 +61,28 @@ export class Scope {
   without(...names: string[]): Scope {
     const others = Object.entries(this.headers).filter(([name]) => !names.includes(name));
     return new Scope(this.transport, Object.fromEntries(others), this.deadline, this.records);
+  }
+
+  /** Adds the headers of a bucket that a transaction, snapshot or batch uses, such as a fence. */
+  including(view: Scope): Scope {
+    if (view.transport !== this.transport) throw new TypeError("the bucket belongs to another client");
+    if (view.headers === this.headers) return this;
+    const differs = (first?: string, second?: string) =>
+      first !== undefined && second !== undefined && first !== second;
+    // A view may replace the client's own headers, except a fence.
+    const name = differs(this.header(FENCE), view.header(FENCE))
+      ? FENCE
+      : Object.keys(view.headers).find(
+          (each) => Object.hasOwn(this.headers, each) && this.headers[each] !== view.headers[each],
+        );
+    if (name) throw new TypeError(`the call and its buckets have different values of ${name}, but may have only one`);
+    return this.with(view.headers);
+  }
+
+  /** For the requests in which a node would ignore the fence. */
+  unfenced(subject: string): Scope {
+    if (this.header(FENCE) === undefined) return this;
+    throw new TypeError(`Coterie-Fence cannot guard ${subject}; use a client without it`);
   }
 
   until(signal: AbortSignal): Scope {

@@ -1,13 +1,14 @@
 // The attempts of a transaction, and the records of `once`. Keys and values are in the form of the HTTP API.
 import { createHash, randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
+import { setImmediate } from "node:timers/promises";
 import { invalid, nonEmpty } from "./arguments.js";
 import type { Entry, Sibling } from "./documents.js";
 import { asUnknown, CoterieError, isOutage, PreconditionFailedError } from "./errors.js";
 import { segment, unescapeKey } from "./escaping.js";
 import type { Reply } from "./http.js";
-import { FENCE, REQUEST_ID } from "./keys.js";
-import { jsonRequest, type Scope } from "./scope.js";
+import { REQUEST_ID } from "./keys.js";
+import { FENCE, jsonRequest, type Scope } from "./scope.js";
 import { RETRY_PAUSE_MS, type RetryTimes } from "./transport.js";
 
 const MAX_KEYS = 128;
@@ -16,7 +17,7 @@ const RESTART_MS = 30_000;
 
 export interface OnceOption {
   /** Any id of the request. A call that repeats it changes nothing, and returns the first call's result. */
-  once?: string | undefined;
+  once?: string;
 }
 
 export interface Name {
@@ -77,18 +78,36 @@ export async function readCurrent(fenced: Scope, names: Name[], notBefore?: Retr
 
 /** One run of a transaction's function, with what it has read and written. */
 export class Attempt {
-  /** Of the commit. */
+  /** Of the writes. */
   version: string | undefined;
   private readonly slots = new Map<string, Slot>();
   private requests = 0;
   /** Fails the attempt, even if the function catches it. */
   private failure: unknown;
   private isOpen = true;
+  private hasReturned = false;
+  private pendingReads = 0;
+  /** Whether the function may have left continuations of reads behind. */
+  private hasAwaitedReads = false;
+  /** A record of once that exists, and therefore needs no check. */
+  private final: Slot | undefined;
 
   constructor(
-    public scope: Scope,
+    private scope: Scope,
     private readonly notBefore: RetryTimes,
   ) {}
+
+  /** Takes over the headers of a key's bucket. */
+  include(view: Scope): void {
+    this.requireOpen();
+    try {
+      this.scope = this.scope.including(view);
+      rejectRequestId(this.scope);
+    } catch (error) {
+      this.failure ??= error;
+      throw error;
+    }
+  }
 
   slot(name: Name): Slot {
     this.requireOpen();
@@ -104,6 +123,20 @@ export class Attempt {
   /** What the attempt has read for a declared key. */
   entry(name: Name): Entry {
     return this.slots.get(idOf(name))?.read as Entry;
+  }
+
+  /** Returns the record of once, if an earlier call has written it. */
+  recorded(name: Name): Entry | undefined {
+    const slot = this.slot(name);
+    if (slot.read?.version) this.final = slot;
+    return this.final?.read;
+  }
+
+  /** A read by the function, which must wait for it. */
+  readInFunction(names: Name[]): Promise<void> {
+    this.hasAwaitedReads = true;
+    this.pendingReads++;
+    return this.read(names).finally(() => this.pendingReads--);
   }
 
   async read(names: Name[]): Promise<void> {
@@ -144,13 +177,19 @@ export class Attempt {
   async run<R>(body: (attempt: Attempt) => R): Promise<PromiseSettledResult<Awaited<R>>> {
     const [outcome] = await Promise.allSettled([this.scope.deadline.bound((async () => body(this))())]);
     this.isOpen = false;
+    this.hasReturned = outcome.status === "fulfilled";
+    if (this.pendingReads > 0) this.onUnfinishedWork();
+    // A read of a known key needs no request, so a callback that nobody awaits may only be about to write.
+    else if (this.hasAwaitedReads) await setImmediate();
     return outcome;
   }
 
   /** Throws a `PreconditionFailedError` if the function has seen values that are no longer current. */
-  async finish(hasReturned: boolean): Promise<void> {
-    const slots = [...this.slots.values()].filter((slot) => slot.read || slot.write);
-    if (hasReturned && !this.failure && slots.some((slot) => slot.write)) return this.commit(slots);
+  async finish(): Promise<void> {
+    const slots = [...this.slots.values()].filter((slot) => slot !== this.final && (slot.read || slot.write));
+    // Only a commit carries the fence, so it is needed even for keys that were only read.
+    const needsCommit = slots.some((slot) => slot.write || this.scope.header(FENCE) !== undefined);
+    if (this.hasReturned && !this.failure && needsCommit) return this.commit(slots);
     if (this.requests > 1) {
       const read = slots.filter((slot) => slot.read);
       if ((await this.readSlots(read)).some(({ version }, index) => version !== read[index]?.read?.version)) {
@@ -164,6 +203,7 @@ export class Attempt {
     const unread = slots.filter((slot) => !slot.read);
     const entries = await this.readSlots(unread);
     for (const [index, slot] of unread.entries()) slot.read = entries[index];
+    if (this.failure) throw this.failure;
     const keys = slots.map(({ name, read, write }) => ({
       ...name,
       ...(read?.version ? { ifVersion: read.version } : { ifAbsent: true }),
@@ -171,7 +211,9 @@ export class Attempt {
     }));
     const commit = jsonRequest("PUT", `/v1/transactions/${randomUUID()}`, { keys });
     const request = { ...commit, resend: true, notBefore: this.notBefore };
-    this.version = (await this.scope.json<{ version: string }>(request, "version")).version;
+    if (slots.some((slot) => slot.write))
+      this.version = (await this.scope.json<{ version: string }>(request, "version")).version;
+    else await this.scope.send(request);
   }
 
   private readSlots(slots: Slot[]): Promise<Entry[]> {
@@ -180,7 +222,16 @@ export class Attempt {
   }
 
   private requireOpen(): void {
-    if (!this.isOpen) throw new TypeError("the transaction's function has already returned");
+    if (!this.isOpen) throw this.onUnfinishedWork();
+  }
+
+  /** A commit would lack the writes of a callback that the function has not waited for. */
+  private onUnfinishedWork(): TypeError {
+    const error = new TypeError(
+      "the transaction's function has already returned, but must wait for all its reads and writes",
+    );
+    if (this.hasReturned) this.failure ??= error;
+    return error;
   }
 }
 
@@ -197,7 +248,7 @@ export async function runAttempts<R>(
     const attempt = new Attempt(scope, notBefore);
     await attempt.read(declared);
     const outcome = await attempt.run(body);
-    return () => attempt.finish(outcome.status === "fulfilled").then(() => ({ outcome, attempt }));
+    return () => attempt.finish().then(() => ({ outcome, attempt }));
   };
   let unknown: CoterieError | undefined;
   let endsAt = Infinity;

@@ -1,19 +1,14 @@
+import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { invalid, requireFunction } from "./arguments.js";
 import { StrongBucket, type StrongKey } from "./buckets.js";
 import { bytesOf, type Entry, type Sibling, siblingsOf } from "./documents.js";
-import { DecodeError } from "./errors.js";
+import { ConflictError, DecodeError } from "./errors.js";
+import { octets, segment } from "./escaping.js";
 import type { Expiry } from "./expiry.js";
-import { FENCE, type Versioned } from "./keys.js";
+import type { Versioned } from "./keys.js";
 import type { CallOptions, Scope } from "./scope.js";
-import {
-  type Attempt,
-  type OnceOption,
-  readEntries,
-  recordName,
-  rejectRequestId,
-  runAttempts,
-} from "./transaction-attempts.js";
+import { type Attempt, type OnceOption, readEntries, recordName, runAttempts } from "./transaction-attempts.js";
 import { json } from "./values.js";
 
 // biome-ignore lint/suspicious/noExplicitAny: a bucket both takes and returns its values, so `unknown` matches none.
@@ -24,7 +19,10 @@ export type Snapshot<K extends readonly AnyKey[]> = {
   -readonly [I in keyof K]: K[I] extends StrongKey<infer T> ? Versioned<T> : never;
 };
 
-export interface TransactOptions extends CallOptions, OnceOption {}
+export interface TransactOptions extends CallOptions, OnceOption {
+  /** Describes the request. A call that repeats `once` with another text or other keys fails with `id-in-use`. */
+  request?: string;
+}
 
 /** Reads see earlier writes. Writes take effect together when the function returns, and keep each key's expiry. */
 export interface Transaction {
@@ -43,14 +41,10 @@ function nameOf(key: AnyKey) {
   return key.bucket.keyFields(key.key);
 }
 
-/** Adds the headers of the keys' buckets, so that a fenced bucket stays fenced. */
-function scopeOf(scope: Scope, keys: readonly AnyKey[]): Scope {
+function scopeOf(base: Scope, keys: readonly AnyKey[]): Scope {
   if (!Array.isArray(keys)) throw invalid("the keys argument", keys, "an array");
   keys.forEach(nameOf);
-  const all = [...keys.map((key) => key.bucket.scope.headers), scope.headers];
-  const fences = new Set(all.flatMap((headers) => headers[FENCE] ?? []));
-  if (fences.size > 1) throw new TypeError(`the keys have the fences ${[...fences].join(" and ")}, but may have one`);
-  return scope.with(Object.assign({}, ...all));
+  return keys.reduce((scope, key) => scope.including(key.bucket.scope), base);
 }
 
 export async function snapshot<K extends readonly AnyKey[]>(scope: Scope, keys: K): Promise<Snapshot<K>> {
@@ -62,9 +56,8 @@ function transactionOf(attempt: Attempt): Transaction {
   /** Returns the key that the arguments begin with, and the remaining arguments. */
   const use = ([first, ...rest]: unknown[]): [AnyKey, ...unknown[]] => {
     const key = first instanceof StrongBucket ? first.key(rest.shift() as string) : (first as AnyKey);
-    const scope = scopeOf(attempt.scope, [key]);
-    rejectRequestId(scope);
-    attempt.scope = scope;
+    nameOf(key);
+    attempt.include(key.bucket.scope);
     return [key, ...rest];
   };
   const decode = (key: AnyKey, siblings: Sibling[]) => key.bucket.merged(key.key, siblings).value;
@@ -78,7 +71,9 @@ function transactionOf(attempt: Attempt): Transaction {
         if (known) return decode(key, known);
         throw invalid("the key", `${name.bucket}/${key.key}`, "among the transaction's keys; await get(bucket, key)");
       }
-      const value = attempt.read(known ? [] : [name]).then(() => decode(key, known ?? siblingsOf(attempt.entry(name))));
+      const value = attempt
+        .readInFunction(known ? [] : [name])
+        .then(() => decode(key, known ?? siblingsOf(attempt.entry(name))));
       // A function that throws may leave reads behind, whose failure must not end the process.
       value.catch(() => {});
       return value;
@@ -99,26 +94,51 @@ export async function transact<R>(
   keys: readonly AnyKey[],
   body: (tx: Transaction) => R,
   once: string | undefined,
+  request = "",
 ): Promise<Awaited<R>> {
   const scope = scopeOf(base, keys);
   requireFunction("the transaction's body", body);
   const record = once === undefined ? undefined : recordName(scope, "transact\n", once);
+  if (typeof request !== "string" || !request.isWellFormed()) throw invalid("request", request, "valid Unicode text");
+  if (request && !record)
+    throw new TypeError("request describes the request that once identifies, but once is missing");
+  const digest = record ? requestDigest(keys, request) : "";
   const run = async (attempt: Attempt) => {
-    if (record && attempt.entry(record).version) return recordedResult(attempt.entry(record)) as Awaited<R>;
+    const first = record && attempt.recorded(record);
+    if (first) {
+      requireSameRequest(first, digest, once);
+      return recordedResult(first) as Awaited<R>;
+    }
     const result = await body(transactionOf(attempt));
-    if (record) attempt.record(record, resultFields(result));
+    if (record) attempt.record(record, resultFields(result, digest));
     return result;
   };
   return (await runAttempts(scope, [...(record ? [record] : []), ...keys.map(nameOf)], run, !!record))[0];
 }
 
+/** It is the same in all clients. */
+function requestDigest(keys: readonly AnyKey[], description: string): string {
+  const hex = (key: string) => Buffer.from(octets(segment("the key", key)), "latin1").toString("hex");
+  const lines = [...new Set(keys.map(({ bucket, key }) => `${bucket.name}/${hex(key)}\n`))].sort();
+  return createHash("sha256")
+    .update(`${lines.join("")}\n${description}`)
+    .digest("hex");
+}
+
+/** A record that names no request, because 0.10 has written it or it is erased, matches any. */
+function requireSameRequest({ contentType = "" }: Entry, digest: string, once?: string): void {
+  if ((/;\s*request=([0-9a-f]+)/.exec(contentType)?.[1] ?? digest) === digest) return;
+  const detail = `once is '${once}', but a transaction with other keys or another description has already used that id`;
+  throw new ConflictError("id-in-use", detail, 409);
+}
+
 /** JSON has no `undefined`, so that result is an empty value. */
-function resultFields(result: unknown): Sibling {
+function resultFields(result: unknown, digest: string): Sibling {
   const body = Buffer.from(result === undefined ? [] : json().encode(result));
   if (!isDeepStrictEqual(recordedResult({ body }), result)) {
     throw invalid("with once, the result", result, "plain JSON, which a repeated call can return unchanged");
   }
-  return { contentType: "application/json", base64: body.toString("base64") };
+  return { contentType: `application/json; request=${digest}`, base64: body.toString("base64") };
 }
 
 function recordedResult(record: Sibling): unknown {

@@ -10,7 +10,7 @@ import {
   problemFields,
   UnavailableError,
 } from "./errors.js";
-import { type Exchange, type HeaderFields, isReply, type Message, type Reply } from "./http.js";
+import { type Exchange, type HeaderFields, isFromNode, isReply, type Message, type Reply } from "./http.js";
 import { HedgeBudget, type Node, type NodeSelector, PROBE_INTERVAL_MS } from "./nodes.js";
 import { Member, type Router } from "./routing.js";
 import { isCertificateError } from "./tls.js";
@@ -26,6 +26,10 @@ const MAX_QUEUED = 100_000;
 export const RETRY_PAUSE_MS = 1000;
 
 export const backoffMs = (failures: number) => ((1 + Math.random()) / 2) * (25 << Math.min(failures, 6));
+
+const describeForeign = (status: number) =>
+  `the response with the status ${status} does not name a Coterie cluster; ` +
+  "check the URL, and that proxies pass on Coterie-Cluster";
 
 /** When the `Retry-After` of each URL ends. */
 export type RetryTimes = Record<string, number>;
@@ -82,7 +86,7 @@ export class Transport {
 
   /** Returns a successful response, a 304, or the 404 of a key that may be missing. */
   async send(request: Request, defaults: HeaderFields, deadline: Deadline): Promise<Reply> {
-    const headers = Object.assign({}, this.#headers, defaults, request.headers);
+    const headers = { ...this.#headers, ...defaults, ...request.headers };
     const call = new Call(this, request, headers, deadline, this.turns++);
     if (request.waitMs !== undefined) return call.run();
     if (this.freeConnections > 0) this.freeConnections--;
@@ -290,17 +294,24 @@ class Call {
 
   private finish({ node, startedAt, exchange }: Attempt, reply: Reply | Error): Reply | CoterieError {
     if (!isReply(reply)) return this.onFailure(node, reply, exchange.wasSent());
+    const { status, headers, body } = reply;
+    const isForeign = !isFromNode(reply);
+    if (isForeign && (status <= 300 || status === 304))
+      return this.onFailure(node, new Error(describeForeign(status)), true);
     node.onResponse(reply);
     if (this.isKeyRead) this.transport.hedges.onRead(performance.now() - startedAt);
     this.router?.onResponse(reply, () => this.transport.accessHeaders(this.headers));
-    const { status, headers, body } = reply;
     if ((status >= 200 && status <= 300) || (status === 304 && this.headers["if-none-match"])) return reply;
     const fields = problemFields(body);
-    // The 404 of a proxy or a wrong path is not about the key. A response to HEAD has no problem document.
+    // The 404 of a wrong path is not about the key. A response to HEAD has no problem document.
     const namesKey = fields.type === "urn:coterie:problem:not-found" && "key" in fields;
-    if (status === 404 && this.request.mayBeMissing && (namesKey || headers["coterie-coordinator"])) return reply;
-    const error = problem(status, fields, this.isRead, this.mayHaveApplied);
-    const isForeign = !fields.type && this.request.method !== "HEAD";
+    const isMissing = status === 404 && !isForeign && (namesKey || headers["coterie-coordinator"]);
+    if (isMissing && this.request.mayBeMissing) return reply;
+    // The caller would take these for a missing key or a failed condition.
+    const error =
+      isForeign && (status === 404 || status === 412)
+        ? new CoterieError(`http-${status}`, `${node.url}: ${describeForeign(status)}`, status, this.mayHaveApplied)
+        : problem(status, fields, this.isRead, this.mayHaveApplied);
     if (node instanceof Member && (status === 401 || status === 403 || isForeign)) {
       this.rejectedBy = node;
       if (isUnknownOutcome(status, fields)) this.onUnknownOutcome();

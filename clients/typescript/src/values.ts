@@ -114,7 +114,8 @@ function isPlain(value: unknown, depth: number): boolean {
     for (let index = 0; index < value.length; index++) if (!isPlain(value[index], depth - 1)) return false;
     return true;
   }
-  if (Object.getPrototypeOf(value) !== Object.prototype || Symbol.toStringTag in value) return false;
+  if ((Object.getPrototypeOf(value) ?? Object.prototype) !== Object.prototype || Symbol.toStringTag in value)
+    return false;
   for (const name in value) {
     const field = (value as Record<string, unknown>)[name];
     if (field !== undefined && !isPlain(field, depth - 1)) return false;

@@ -17,8 +17,9 @@ function respond({ body }: FakeRequest): string | undefined {
 test("a flush waits for earlier calls, and sends what was added meanwhile", async () => {
   for (const first of ["flush", "send"] as const) {
     const nodes = new FakeNodes(respond);
-    const maps = nodes.client().maps("b");
-    const batch = nodes.client().batch().update(maps, "a", VISIT);
+    const client = nodes.client();
+    const maps = client.maps("b");
+    const batch = client.batch().update(maps, "a", VISIT);
     const calls = [batch[first](), batch.update(maps, "b", VISIT).flush(), batch.flush()];
     assert.deepEqual((await Promise.all(calls)).map(keysOf), ["a", "b", ""]);
     assert.equal(nodes.requests.length, 2);

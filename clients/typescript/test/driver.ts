@@ -17,6 +17,8 @@ import {
 import * as cart from "./cart.js";
 
 let client: Coterie;
+/** The buckets come from it, whereas transactions, snapshots and batches begin at the client. */
+let view: Coterie;
 let name: string;
 let options: Options;
 let expiry: Expiry;
@@ -39,6 +41,7 @@ const show = (entries: Entry[]) => entries.map((entry) => `${entry.key}=${see(en
 const success = (entry?: Entry) => (entry?.partial ? "partial" : "ok");
 
 function describe(error: unknown): string {
+  if (error instanceof TypeError && /coterie-fence/i.test(error.message)) return "invalid fence";
   if (!(error instanceof CoterieError)) throw error;
   console.error(error.message);
   return error.code === "timeout" ? "timeout" : `${error.name} ${error.code}${error.mayHaveApplied ? " unknown" : ""}`;
@@ -62,9 +65,9 @@ async function find(entries: AsyncIterator<Entry>, isWanted: (entry: Entry) => b
 }
 
 function buckets(verb: string) {
-  const lists = client.bucket<string[]>(name, (a, b) => [...new Set([...a, ...b])], options);
-  const strong = client.strongBucket<string[]>(name);
-  return { lists, strong, bucket: verb.startsWith("strong-") ? strong : lists, maps: client.maps(name, options) };
+  const lists = view.bucket<string[]>(name, (a, b) => [...new Set([...a, ...b])], options);
+  const strong = view.strongBucket<string[]>(name);
+  return { lists, strong, bucket: verb.startsWith("strong-") ? strong : lists, maps: view.maps(name, options) };
 }
 
 async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
@@ -79,7 +82,7 @@ async function run(verb = "", key = "", ...words: string[]): Promise<unknown> {
 }
 
 function configure(verb: string, key: string, words: string[]): void {
-  const { ttl, partial, ...settings } = Object.fromEntries(words.map((word) => word.split(/=(.*)/)));
+  const { ttl, partial, once, fence, ...settings } = Object.fromEntries(words.map((word) => word.split(/=(.*)/)));
   if (verb === "connect") {
     const { token, region, failover, header, attempts = 5, timeout = 60 } = settings;
     // With one connection, concurrent requests are queued, and a lookup that joined the queue would deadlock.
@@ -92,7 +95,10 @@ function configure(verb: string, key: string, words: string[]): void {
       headers: header && Object.fromEntries([header.split(":")]),
       maxConnections: 1,
     });
+    view = client;
   } else {
+    if (once) client = client.withOnce({ bucket: once });
+    view = fence ? client.withHeaders({ "Coterie-Fence": fence }) : client;
     [name, options, expiry] = [
       key,
       { ...settings, resend: settings.resend ? false : undefined, failOnPartial: partial && true },
@@ -207,6 +213,18 @@ async function requestForManyKeys(verb: string, key: string, words: string[]): P
         });
       return Promise.all(items.map(append));
     }
+    case "transact-get":
+      return (await client.transact((tx) => tx.get(strong, key)))?.sort().join(" ") ?? "missing";
+    case "transact-put":
+      return client.transact((tx) => tx.put(strong, key, words));
+    case "transact-once": {
+      const keys = words.slice(2).map((each) => strong.key(each));
+      return (
+        (await client.transact(keys, () => words[1], { once: key, request: second.replace("-", "") })) ?? "nothing"
+      );
+    }
+    case "update-once":
+      return see(await strong.update(key, () => items, { once: second }));
     case "properties":
       return (await client.properties(key)).changes ?? "none";
     case "enable-feed":

@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { generateKeyPairSync, X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
 import { Coterie, json, text } from "coterie-client";
+import { named } from "./mock.js";
 
 const url = "http://127.0.0.1:1";
-const client = new Coterie(url, { fetch: async () => new Response("1") });
+const client = new Coterie(url, { fetch: async () => named(new Response("1")) });
 const bucket = client.bucket<unknown>("b", (first) => first);
 
 for (const key of ["", ".", ".."]) await assert.rejects(bucket.delete(key), /the key is/);

@@ -6,7 +6,11 @@ import { Coterie } from "coterie-client";
 import { FakeNodes } from "./mock.js";
 
 // A real Response would take most of the time.
-const response = { status: 200, headers: [], arrayBuffer: async () => Buffer.from('{"status":204,"token":1}') };
+const response = {
+  status: 200,
+  headers: [["coterie-cluster", "c"]],
+  arrayBuffer: async () => Buffer.from('{"status":204,"token":1}'),
+};
 const client = new Coterie("http://127.0.0.1:1", {
   fetch: async () => response as never,
   maxConnections: 1,

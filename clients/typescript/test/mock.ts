@@ -7,10 +7,30 @@ import { type ClientOptions, Coterie } from "coterie-client";
 /** A mock node that ends with its test. Without `respond`, it is frozen. */
 export async function mock(context: TestContext, respond?: RequestListener) {
   const server = createServer(respond).listen(0, "127.0.0.1");
+  server.prependListener("request", (_, response) => response.setHeader("coterie-cluster", "first"));
   context.after(() => server.close().closeAllConnections());
   await once(server, "listening");
   return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
 }
+
+const foreignResponses = new WeakSet<Response>();
+
+/** The response of another program than a node. */
+export function foreign(status: number): Response {
+  const response = new Response("<html>", { status });
+  foreignResponses.add(response);
+  return response;
+}
+
+/** Makes it a node's response, unless it is `foreign`. */
+export function named(response: Response): Response {
+  const { headers } = response;
+  if (!foreignResponses.has(response) && !headers.has("coterie-cluster")) headers.set("coterie-cluster", "first");
+  return response;
+}
+
+export const problem = (status: number, code: string) =>
+  Response.json({ type: `urn:coterie:problem:${code}` }, { status });
 
 export const VISIT = { increment: { visits: 1 } };
 
@@ -42,8 +62,8 @@ export class FakeNodes extends EventEmitter {
     const request = { method, url: new URL(url), headers: new Headers(headers), body: text };
     this.requests.push(request);
     const response = this.respond?.(request);
-    if (typeof response === "number") return new Response(null, { status: response });
-    if (response !== undefined) return typeof response === "string" ? new Response(response) : response;
+    if (typeof response === "number") return named(new Response(null, { status: response }));
+    if (response !== undefined) return named(typeof response === "string" ? new Response(response) : response);
     this.waiting++;
     signal?.addEventListener("abort", () => this.waiting--);
     setImmediate(() => this.emit("waiting"));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ClientOptions, Coterie, type Options } from "coterie-client";
-import { FakeNodes, mock, VISIT } from "./mock.js";
+import { FakeNodes, mock, named, VISIT } from "./mock.js";
 
 const SIBLINGS = '{"conflict":"siblings"}';
 
@@ -74,7 +74,7 @@ test("the attempt on a frozen node is abandoned before the next one is sent", as
       events.push(new Headers(headers).get("coterie-attempt"));
       signal?.addEventListener("abort", () => events.push("abandoned"));
     }
-    return new URL(url).port === frozen ? new Promise<never>(() => {}) : new Response(SIBLINGS);
+    return new URL(url).port === frozen ? new Promise<never>(() => {}) : named(new Response(SIBLINGS));
   };
   const client = new Coterie(["http://127.0.0.1:1", "http://127.0.0.1:2"], { fetch, timeoutMs: 3_600_000 });
   await client.bucket<number>("b", Math.max).add("k", 1);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { bytes, type Codec, Coterie, DecodeError, json, text, type Versioned } from "coterie-client";
-import { FakeNodes } from "./mock.js";
+import { FakeNodes, named } from "./mock.js";
 
 const SEEDS = Array.from({ length: 1000 }, (_, seed) => seed);
 
@@ -20,9 +20,9 @@ const client = new Coterie("http://127.0.0.1:1", {
   timeoutMs: 3_600_000,
   async fetch(_url, { method, headers, body }) {
     if (method === "GET")
-      return new Response(new Uint8Array(stored.body), { headers: { "content-type": stored.type } });
+      return named(new Response(new Uint8Array(stored.body), { headers: { "content-type": stored.type } }));
     stored = { type: new Headers(headers).get("content-type") ?? "", body: Buffer.from(body as Uint8Array) };
-    return new Response(null, { status: 204 });
+    return named(new Response(null, { status: 204 }));
   },
 });
 

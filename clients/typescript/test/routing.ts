@@ -10,12 +10,11 @@ import { type TestContext, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import { type ClientOptions, Coterie } from "coterie-client";
-import { FakeNodes, type FakeRequest, mock, VISIT } from "./mock.js";
+import { FakeNodes, type FakeRequest, foreign, mock, problem, VISIT } from "./mock.js";
 
 const NODE = process.env.NODE1 ?? "";
 const GIVEN = "1";
 
-const problem = (status: number, code: string) => Response.json({ type: `urn:coterie:problem:${code}` }, { status });
 const refused = () => {
   throw Object.assign(new Error("refused"), { syscall: "connect" });
 };
@@ -23,6 +22,7 @@ const refused = () => {
 /** A member's id is its port on loopback. */
 class Cluster {
   id = "first";
+  self = GIVEN;
   epoch = 1;
   ring = [["2", "3"]];
   regions: Record<string, string> = {};
@@ -37,10 +37,10 @@ class Cluster {
     if ((headers.get("coterie-cluster") ?? cluster) !== cluster) return problem(503, "not-ready");
     switch (url.pathname) {
       case "/health/ready":
-        return Response.json({}, { headers: { "coterie-region": regionOf(url.port) } });
+        return Response.json({}, { headers: { "coterie-cluster": cluster, "coterie-region": regionOf(url.port) } });
       case "/v1/cluster": {
         const members = [...new Set(ring.flat())].map((id) => ({ id, http: `127.0.0.1:${id}`, region: regionOf(id) }));
-        return Response.json({ cluster, epoch, members });
+        return Response.json({ cluster, epoch, members, self: this.self });
       }
       case "/v1/cluster/ring":
         return Response.json({ epoch, partitions: ring.map((preferenceList) => ({ preferenceList })) });
@@ -84,6 +84,85 @@ async function partitionsAtNode(names: [string, string][]): Promise<[number, num
   }
   return [(await read("/v1/cluster")).partitions, partitions];
 }
+
+// These need the real clock, which a test that stops it twice does not restore.
+
+/** A given node, and a member that is the first replica of every key. It records the requests to the latter. */
+async function overSockets(context: TestContext) {
+  const cluster = new Cluster();
+  const [given, member] = [await mock(context, listener(cluster)), await mock(context, listener(cluster))];
+  cluster.self = new URL(given.url).port;
+  cluster.ring = [[new URL(member.url).port, cluster.self]];
+  const received: string[] = [];
+  member.server.on("request", ({ url, headers }) => received.push(`${url} ${headers.authorization ?? "-"}`));
+  const client = (url: string, options: ClientOptions = {}) =>
+    new Coterie(url, { token: "secret", timeoutMs: 60_000, ...options }).strongBucket("b");
+  return { cluster, given, member, received, client };
+}
+
+const WRITE = "/v1/strong/b/k Bearer secret";
+
+test("a program that takes a member's address gets neither the token nor a write", async (context) => {
+  const { given, member, received, client } = await overSockets(context);
+  const bucket = client(given.url);
+  while (!received.includes(WRITE)) await bucket.overwrite("k", 1);
+  assert.deepEqual(received.slice(0, 2), ["/health/live -", "/health/ready -"]);
+  const atStranger: string[] = [];
+  member.server.removeAllListeners("request").on("request", ({ url, headers }, response) => {
+    atStranger.push(`${url} ${headers.authorization ?? "-"}`);
+    response.end("<html>");
+  });
+  member.server.closeAllConnections();
+  while (atStranger.length === 0) await bucket.overwrite("k", 1);
+  await Promise.all(Array.from({ length: 20 }, () => bucket.overwrite("k", 1)));
+  assert.deepEqual(new Set(atStranger), new Set(["/health/live -"]));
+});
+
+test("the connection of a cancelled request is not taken for a confirmed one", async (context) => {
+  const { given, member, received, client } = await overSockets(context);
+  const bucket = client(given.url);
+  while (!received.includes(WRITE)) await bucket.overwrite("k", 1);
+  const firstPaths = new Map<object, unknown>();
+  member.server.on("connection", (socket) => firstPaths.set(socket, undefined));
+  member.server.on(
+    "request",
+    ({ socket, url }) => firstPaths.has(socket) && firstPaths.set(socket, firstPaths.get(socket) ?? url),
+  );
+  const burst = (signal?: AbortSignal) =>
+    Promise.allSettled(Array.from({ length: 20 }, () => bucket.get("k", { signal })));
+  const controller = new AbortController();
+  const cancelled = burst(controller.signal);
+  controller.abort();
+  await cancelled;
+  while (![...firstPaths.values()].some(Boolean)) await burst();
+  assert.deepEqual(new Set([...firstPaths.values()].filter(Boolean)), new Set(["/health/live"]));
+});
+
+test("each of a burst's connections to a member is confirmed once", async (context) => {
+  const { given, member, received, client } = await overSockets(context);
+  let connections = 0;
+  member.server.on("connection", () => connections++);
+  const bucket = client(given.url);
+  while (connections < 10) await Promise.all(Array.from({ length: 20 }, () => bucket.overwrite("k", 1)));
+  assert.equal(received.filter((line) => line === "/health/live -").length, connections);
+  assert.ok(received.includes(WRITE));
+});
+
+test("a client leaves a tunnel only if it is told to, and a member's other name is no tunnel", async (context) => {
+  const { cluster, given, received, client } = await overSockets(context);
+  const tunnel = await mock(context, listener(cluster));
+  const paths: unknown[] = [];
+  tunnel.server.on("request", ({ url }) => paths.push(url));
+  const bucket = client(tunnel.url);
+  while (paths.filter((path) => path === "/v1/cluster").length < 2) await bucket.overwrite("k", 1);
+  assert.equal(received.length, 0);
+  for (const routed of [
+    client(tunnel.url, { directRouting: true }),
+    client(given.url.replace("127.0.0.1", "localhost")),
+  ]) {
+    for (received.length = 0; !received.includes(WRITE);) await routed.overwrite("k", 1);
+  }
+});
 
 test("keys and collections are placed as a node places them", async (context) => {
   const keys = Array.from({ length: 70 }, (_, length) => "kéy-+ %2F?&".repeat(7).slice(0, length + 1));
@@ -131,7 +210,7 @@ test("a member gets the token only after its probe, and always the cluster's id"
 for (const [name, fault] of Object.entries({
   unreachable: refused,
   "in another cluster": () => problem(503, "not-ready"),
-  "no node": () => new Response("<html>"),
+  "no node": () => foreign(200),
 })) {
   test(`an address that is ${name} gets only rare probes`, async (context) => {
     const cluster = new Cluster();
@@ -185,7 +264,7 @@ test("the option, a custom fetch, a path prefix and a Host header each turn rout
 for (const [name, fault] of Object.entries({
   "is down": refused,
   "is now in another cluster": () => problem(503, "not-ready"),
-  "is now another server": () => new Response("<html>", { status: 404 }),
+  "is now another server": () => foreign(404),
   "lacks the credentials that a proxy adds": () => problem(401, "unauthorized"),
 })) {
   test(`a write falls back without using up its one attempt, if the member ${name}`, async (context) => {
@@ -280,7 +359,9 @@ function listener(cluster: Cluster): RequestListener {
       url: new URL(`http://127.0.0.1:${socket.localPort}${url}`),
       headers: new Headers(),
     });
-    response.writeHead(reply.status, Object.fromEntries(reply.headers)).end(await reply.text());
+    response
+      .writeHead(reply.status, { "coterie-cluster": cluster.id, ...Object.fromEntries(reply.headers) })
+      .end(await reply.text());
   };
 }
 
@@ -305,7 +386,7 @@ test("a member must meet the TLS rules of the given URL", { timeout: 120_000 }, 
   const [given, ...members] = await Promise.all([trusted, untrusted, misnamed, trusted].map(start));
   cluster.ring = [members];
   const tls = { ca: Buffer.concat([trusted, misnamed]), cert: trusted, key: trusted };
-  const bucket = new Coterie(`https://127.0.0.1:${given}`, { tls, timeoutMs: 60_000 }).bucket("b");
+  const bucket = new Coterie(`https://127.0.0.1:${given}`, { tls, timeoutMs: 60_000, directRouting: true }).bucket("b");
   while (!used.has(`${members[2]}/v1/kv/b/k`)) await bucket.get("k");
   assert.deepEqual(new Set([...used].map((each) => each.split("/")[0])), new Set([given, members[2]]));
 });
@@ -322,7 +403,7 @@ test("a probe without a response does not keep the process running", { timeout: 
     let isIdle = false;
     globalThis.setTimeout = (task, ms) => original(() => (isIdle && ms > 1000 ? process.exit(1) : task()), ms);
     process.stdin.on("end", () => (isIdle = true)).resume();
-    const bucket = new Coterie("${given.url}", { timeoutMs: 60_000 }).bucket("b");
+    const bucket = new Coterie("${given.url}", { timeoutMs: 60_000, directRouting: true }).bucket("b");
     while (!isIdle) await bucket.get("k");`;
   const ended = promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
   await once(frozen.server, "request");

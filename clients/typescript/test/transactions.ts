@@ -226,3 +226,64 @@ test("an expiry may change during an update", async () => {
     assert.deepEqual([value, expiresAt], [2, LATER]);
   }
 });
+
+test("a function that leaves a read behind writes nothing", async () => {
+  const shop = other.strongBucket<number>(randomUUID());
+  const lower = async (tx: Transaction, item: string) => tx.put(shop, item, ((await tx.get(shop, item)) ?? 0) - 1);
+  const items = Array.from({ length: 20 }, (_, index) => `${index}`);
+  for (const declared of [[], items.map((item) => shop.key(item))]) {
+    const order = other.transact(declared, (tx) => {
+      (async () => {
+        for (const item of items) await lower(tx, item);
+      })().catch(() => {});
+      tx.put(shop, "order", 1);
+    });
+    await assert.rejects(order, /must wait for all its reads/);
+  }
+  assert.deepEqual((await shop.page()).keys, []);
+});
+
+test("an id that is undefined or null is an error", async () => {
+  const { client, bank, sent } = setUp();
+  const maps = client.maps("b");
+  for (const once of [undefined, null] as never[]) {
+    const error = new RegExp(`(once|request) is ${once}`);
+    await assert.rejects(
+      bank.update("k", () => 1, { once }),
+      error,
+    );
+    await assert.rejects(
+      client.transact(() => {}, { once }),
+      error,
+    );
+    await assert.rejects(
+      client.transact(() => {}, { once: "id", request: once }),
+      error,
+    );
+    await assert.rejects(maps.update("k", { increment: { n: 1 } }, { once }), error);
+    assert.throws(() => client.batch().update(maps, "k", { increment: { n: 1 } }, { once }), error);
+  }
+  await assert.rejects(
+    client.transact(() => {}, { request: "pay" }),
+    /once is missing/,
+  );
+  assert.deepEqual(sent, []);
+});
+
+test("the headers of a bucket act or fail the call", async () => {
+  const name = randomUUID();
+  const [first, second] = ["a", "b"].map((tenant) => other.withHeaders({ "X-Tenant": tenant }));
+  const swallow = (tx: Transaction) => {
+    tx.put(first.strongBucket(name), "k", 1);
+    assert.throws(() => tx.put(second.strongBucket(name), "other", 1));
+  };
+  await assert.rejects(other.transact(swallow), /different values of x-tenant/);
+  await assert.rejects(
+    other.transact((tx) => tx.put(setUp().bank, "k", 1)),
+    /another client/,
+  );
+  assert.throws(() => first.batch().add(second.bucket(name), "k", 1), /different values of x-tenant/);
+  const batch = other.batch().add(other.bucket(name), "k", 1).add(first.bucket(name), "k", 2);
+  await assert.rejects(batch.flush({ headers: { "X-Tenant": "b" } }), /different values of x-tenant/);
+  assert.deepEqual([(await other.strongBucket(name).page()).keys, (await other.bucket(name).page()).keys], [[], []]);
+});

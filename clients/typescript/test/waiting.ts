@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { Coterie } from "coterie-client";
-import { FakeNodes } from "./mock.js";
+import { FakeNodes, problem } from "./mock.js";
 
 const TOKEN = '{"token":1}';
 const LONG = { ttlMs: 3_600_000, waitMs: 3_600_000 };
@@ -53,7 +53,7 @@ test("a lock is never released by an owner that the caller has named", async () 
 });
 
 test("a lease that an abandoned request acquires late is released", async () => {
-  const script = [504, 404, new Response('{"type":"urn:coterie:problem:locked"}', { status: 409 })];
+  const script = [504, problem(404, "not-found"), problem(409, "locked")];
   const nodes: FakeNodes = new FakeNodes(
     () => script.shift() ?? JSON.stringify({ token: 1, owner: JSON.parse(nodes.requests[0].body).owner }),
   );

@@ -381,7 +381,7 @@ public final class Canary {
         } else if (!failure.mayHaveApplied()) {
             results.recordCheck(
                     Guarantee.LINEARIZABLE,
-                    failure.status() == 412
+                    failure.code().equals("precondition-failed")
                             ? chain.checkConflictingWrite(link)
                             : chain.checkRejectedWrite(link));
         }
@@ -613,7 +613,7 @@ public final class Canary {
                     instanceof CoterieException failure)) {
                 throw e;
             }
-            if (failure.status() != 412) {
+            if (!failure.code().equals("precondition-failed")) {
                 results.recordFailedRequest(failure.code());
             }
             return failure;

@@ -88,7 +88,7 @@ public final class HistoryRecorder {
         if (failure.mayHaveApplied()) {
             return "unknown";
         }
-        return failure.status() == 412 ? "mismatch" : "failed";
+        return failure.code().equals("precondition-failed") ? "mismatch" : "failed";
     }
 
     private static int valueOf(Versioned<ChainChecker.Link> read) {

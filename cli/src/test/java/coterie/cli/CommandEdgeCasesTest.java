@@ -106,6 +106,7 @@ class CommandEdgeCasesTest {
                                             Map.of(),
                                             null);
                     exchange.getResponseHeaders().set("Connection", "close");
+                    exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(response.status(), 0);
                     exchange.getResponseBody()
                             .write(

@@ -72,6 +72,7 @@ public final class InterruptingProxy implements AutoCloseable {
             copied.put("ETag", response.etag());
             copied.values().removeIf(value -> value == null);
             copied.forEach(exchange.getResponseHeaders()::set);
+            exchange.getResponseHeaders().set("Coterie-Cluster", "c");
             int length = response.body().length;
             exchange.sendResponseHeaders(response.status(), length == 0 ? -1 : length);
             exchange.getResponseBody().write(response.body());

@@ -117,7 +117,12 @@ class HistoryRecorderTest {
         node.createContext(
                 "/",
                 exchange -> {
-                    byte[] body = ("{\"outcome\":\"" + outcome + "\"}").getBytes(UTF_8);
+                    String code = status == 412 ? "precondition-failed" : "other";
+                    byte[] body =
+                            "{\"type\":\"urn:coterie:problem:%s\",\"outcome\":\"%s\"}"
+                                    .formatted(code, outcome)
+                                    .getBytes(UTF_8);
+                    exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(status, body.length);
                     exchange.getResponseBody().write(body);
                     exchange.close();

@@ -73,6 +73,7 @@ class RingChangeCommandsTest {
                                 ? "{\"type\":\"urn:coterie:problem:not-found\",\"detail\":\"n9 is unknown\"}"
                                 : plan;
         byte[] bytes = responseBody.getBytes(StandardCharsets.UTF_8);
+        exchange.getResponseHeaders().set("Coterie-Cluster", "c");
         exchange.sendResponseHeaders(rejected ? 404 : isRead ? 200 : 202, bytes.length);
         exchange.getResponseBody().write(bytes);
         exchange.close();

@@ -44,6 +44,7 @@ class FailoverTest {
                 exchange -> {
                     requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
                     exchange.getRequestBody().readAllBytes();
+                    exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(200, 0);
                     exchange.getResponseBody().write("{\"keys\":[]}".getBytes(UTF_8));
                     exchange.close();
@@ -90,10 +91,14 @@ class FailoverTest {
                 "http | get b k | SSH-2.0-OpenSSH~~ | the response is not HTTP",
                 "https | get b k | HTTP/1.1 400 Bad Request~~ | this port does not use TLS",
                 "http | put b k v | HTTP/1.1 301 Moved~Content-Length: 0~~ | a proxy redirected the request",
-                "http | keys b | HTTP/1.1 200 OK~Content-Length: 6~~<html> | the response is not JSON",
-                "http | keys b | HTTP/1.1 200 OK~Content-Length: 2~~{} | not a list of keys",
-                "http | backup - | HTTP/1.1 200 OK~Content-Length: 9~~PK | the response is truncated",
-                "http | backup - | HTTP/1.1 200 OK~Content-Length: 6~~<html> | not a complete backup",
+                "http | keys b | HTTP/1.1 200 OK~Coterie-Cluster: c~Content-Length: 6~~<html> | the response is not JSON",
+                "http | keys b | HTTP/1.1 200 OK~Coterie-Cluster: c~Content-Length: 2~~{} | not a list of keys",
+                "http | backup - | HTTP/1.1 200 OK~Coterie-Cluster: c~Content-Length: 9~~PK | the response is truncated",
+                "http | backup - | HTTP/1.1 200 OK~Coterie-Cluster: c~Content-Length: 6~~<html> | not a complete backup",
+                "http | put b k v | HTTP/1.1 200 OK~Content-Length: 0~~ | does not name a Coterie cluster",
+                "http | delete b k | HTTP/1.1 204 No Content~~ | does not name a Coterie cluster",
+                "http | get b k | HTTP/1.1 200 OK~Content-Length: 6~~<html> | does not name a Coterie cluster",
+                "http | get b k | HTTP/1.1 404 Not Found~Content-Length: 0~~ | does not name a Coterie cluster",
                 "http | put b k v --content-type € | '' | the value of Content-Type has",
                 "http | put b k - --token-file - | '' | only one argument can be -"
             })
@@ -153,6 +158,7 @@ class FailoverTest {
                                             + "\",\"caughtUp\":true}")
                                     .getBytes(UTF_8);
                     // Status 0 stands for a node that dies in the middle of its response.
+                    exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(
                             status == 0 ? 200 : status, page.length + (status == 0 ? 1 : 0));
                     exchange.getResponseBody().write(page);

@@ -75,12 +75,14 @@ class ClusterSnapshotTest {
             request = member + " failure";
         } else if (request.endsWith("GET") && cutsDownloads) {
             exchange.getResponseHeaders().set(BackupRoutes.ID_HEADER, "id");
+            exchange.getResponseHeaders().set("Coterie-Cluster", "c");
             exchange.sendResponseHeaders(200, 100);
             exchange.getResponseBody().write('P');
             exchange.getResponseBody().flush();
             throw new IOException("closes the connection");
         }
         Reply reply = replies.getOrDefault(request, Reply.of(member, EPOCH));
+        exchange.getResponseHeaders().set("Coterie-Cluster", "c");
         exchange.sendResponseHeaders(reply.status(), 0);
         exchange.getResponseBody().write(reply.body().getBytes(UTF_8));
         exchange.close();

@@ -72,6 +72,7 @@ class SlowMemberBackupTest {
             }
             body = text.getBytes(UTF_8);
         }
+        exchange.getResponseHeaders().set("Coterie-Cluster", "c");
         exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
         exchange.getResponseBody().write(body);
         exchange.close();

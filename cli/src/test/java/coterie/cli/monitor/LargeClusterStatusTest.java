@@ -166,6 +166,7 @@ class LargeClusterStatusTest {
                                 documents
                                         .getOrDefault(exchange.getRequestURI().getPath(), "{}")
                                         .getBytes(UTF_8);
+                        exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                         exchange.sendResponseHeaders(200, body.length);
                         exchange.getResponseBody().write(body);
                     }

@@ -30,6 +30,7 @@ class OverloadedNodeTest {
                     boolean rejects = requests.incrementAndGet() <= count;
                     String body = rejects ? "{}" : USAGE;
                     try (exchange) {
+                        exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                         exchange.sendResponseHeaders(rejects ? status : 200, body.length());
                         exchange.getResponseBody().write(body.getBytes(UTF_8));
                     }

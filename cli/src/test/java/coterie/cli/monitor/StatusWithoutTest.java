@@ -46,6 +46,7 @@ class StatusWithoutTest {
                 exchange -> {
                     try (exchange) {
                         queries.addAll(List.of(exchange.getRequestURI().getQuery().split("&", 0)));
+                        exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                         exchange.sendResponseHeaders(200, forecast.length);
                         exchange.getResponseBody().write(forecast);
                     }

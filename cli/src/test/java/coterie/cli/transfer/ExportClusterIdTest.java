@@ -53,6 +53,7 @@ class ExportClusterIdTest {
                                             member)
                                     .replace('\'', '"')
                                     .getBytes(UTF_8);
+                    exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(200, body.length);
                     exchange.getResponseBody().write(body);
                     exchange.close();

@@ -83,6 +83,7 @@ class ExportCompletenessTest {
                     }
                     String target = rewriteTarget.apply(exchange.getRequestURI().toString());
                     ApiClient.ApiResponse response = node.request("GET", target, headers, null);
+                    exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(response.status(), 0);
                     exchange.getResponseBody()
                             .write(

@@ -126,6 +126,7 @@ class ImportRetriesTest {
                     }
                 }
                 int length = response.body().length;
+                exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                 exchange.sendResponseHeaders(response.status(), length == 0 ? -1 : length);
                 exchange.getResponseBody().write(response.body());
             }

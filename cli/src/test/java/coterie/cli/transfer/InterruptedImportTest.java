@@ -45,6 +45,7 @@ class InterruptedImportTest {
                     beforeResponse.run();
                     exchange.getRequestBody().readAllBytes();
                     boolean isRead = exchange.getRequestMethod().equals("GET");
+                    exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(isRead ? 404 : 204, -1);
                     exchange.close();
                 });

@@ -109,6 +109,7 @@ class TableExportTest {
                     String request = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
                     boolean isScan =
                             request.contains("\"ConsistentRead\":true") && scans.add(request);
+                    exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(!isScan || scans.size() == 2 ? 200 : 500, 0);
                     exchange.getResponseBody()
                             .write("{\"Items\":[{}],\"LastEvaluatedKey\":{}}".getBytes(UTF_8));

@@ -232,6 +232,7 @@ class TableImportTest {
                             status == 400
                                     ? "{\"__type\":\"x#ThrottlingException\"}"
                                     : "{\"UnprocessedItems\":" + unprocessed + "}";
+                    exchange.getResponseHeaders().set("Coterie-Cluster", "c");
                     exchange.sendResponseHeaders(status, 0);
                     exchange.getResponseBody().write(body.getBytes(UTF_8));
                     exchange.close();

@@ -55,6 +55,7 @@ public final class Batch {
     /**
      * One request of the batch.
      *
+     * @param view has the options of the batch and of the bucket
      * @param value the value of a put, or null
      * @param line the request as a line of NDJSON, or null if there is nothing to send
      * @param failure why it has last failed, with an unknown outcome if any call has left one
@@ -62,6 +63,7 @@ public final class Batch {
      */
     @SuppressWarnings("ArrayRecordComponent") // records of this type are never compared
     record Item(
+            Coterie view,
             Bucket<?> bucket,
             String key,
             Set<Trait> traits,
@@ -89,19 +91,24 @@ public final class Batch {
             return failure != null && failure.mayHaveApplied();
         }
 
+        /** Whether this failure ends the request, so that no flush sends it again. */
+        boolean endsWith(CoterieException cause) {
+            return cause.isRejection() || (cause.mayHaveApplied() && !view.allowsResends());
+        }
+
         boolean commutesWith(Item other) {
             return (isRead() && other.isRead())
                     || (traits.contains(Trait.ADDITIVE) && other.traits.contains(Trait.ADDITIVE));
         }
 
         Item withFailure(CoterieException cause) {
-            return new Item(bucket, key, traits, value, line, cause, sentAtMillis);
+            return new Item(view, bucket, key, traits, value, line, cause, sentAtMillis);
         }
 
         Item sentAt(long nowMillis) {
             return isUnknown()
                     ? this
-                    : new Item(bucket, key, traits, value, line, failure, nowMillis);
+                    : new Item(view, bucket, key, traits, value, line, failure, nowMillis);
         }
 
         /** Whether it is an increment that a resend could count twice. */
@@ -216,7 +223,7 @@ public final class Batch {
                 });
         if (entry.has("increment")) {
             traits.add(Trait.INCREMENT);
-            if (!entry.has("id") && client.allowsResends()) {
+            if (!entry.has("id") && client.including(maps.bucket().client()).allowsResends()) {
                 entry.put("id", UUID.randomUUID().toString());
             }
         }
@@ -253,7 +260,8 @@ public final class Batch {
             byte @Nullable [] value,
             @Nullable ObjectNode entry) {
         byte[] line = entry == null ? null : (entry + "\n").getBytes(UTF_8);
-        pending.put(nextPosition++, new Item(bucket, key, traits, value, line, null, 0));
+        Coterie view = client.including(bucket.client());
+        pending.put(nextPosition++, new Item(view, bucket, key, traits, value, line, null, 0));
         return this;
     }
 
@@ -262,11 +270,11 @@ public final class Batch {
      * that still fails after this call's retries is {@linkplain Result#isPending pending}, and the
      * next flush sends it. Later requests for its key wait with it.
      *
-     * <p>A flush begins once the batch's earlier flushes have ended, and has the options of the
-     * client that created the batch. Each increment has a {@linkplain MapChanges#once() request
-     * id}, so that a resend counts once. If its outcome is still unknown after 9 minutes, it fails
-     * with the code {@code id-expired}. With {@link Options#withoutResends}, the batch adds no ids,
-     * and an unknown outcome is final.
+     * <p>A flush begins once the batch's earlier flushes have ended. Each request has the options
+     * of its bucket, and of the view that created the batch. Each increment has a {@linkplain
+     * MapChanges#once() request id}, so that a resend counts once. If its outcome is still unknown
+     * after 9 minutes, it fails with the code {@code id-expired}. With {@link
+     * Options#withoutResends}, the batch adds no ids, and an unknown outcome is final.
      *
      * @return a result for each request that the batch held when this flush began, in order; check
      *     each one, because the future does not fail
@@ -363,7 +371,7 @@ public final class Batch {
             SortedMap<Long, Item> ready = new TreeMap<>();
             round.forEach((position, item) -> {
                 CoterieException earlier = heldKeys.get(item.bucketAndKey());
-                if (item.failure() != null && isFinal(item.failure())) {
+                if (item.failure() != null && item.endsWith(item.failure())) {
                     results.put(position, new Result(item, List.of(), null, item.failure()));
                 } else if (earlier != null) {
                     CoterieException failure =
@@ -385,7 +393,7 @@ public final class Batch {
             Iterator<Result> next = outcomes.iterator();
             items.forEach((position, item) -> {
                 Result result = item.isUnknown() ? next.next().afterResend() : next.next();
-                if (result.failure != null && !isFinal(result.failure)) {
+                if (result.failure != null && !item.endsWith(result.failure)) {
                     heldKeys.put(item.bucketAndKey(), result.failure);
                     result = result.asPending();
                 }
@@ -406,10 +414,6 @@ public final class Batch {
         return new TreeMap<>(pending);
     }
 
-    private boolean isFinal(CoterieException failure) {
-        return failure.isRejection() || (failure.mayHaveApplied() && !client.allowsResends());
-    }
-
     /** Sends these requests, and keeps {@link #pending} current, also if the call is cancelled. */
     private CompletableFuture<List<Result>> start(SortedMap<Long, Item> requests) {
         List<Long> positions = List.copyOf(requests.keySet());
@@ -425,7 +429,7 @@ public final class Batch {
                                 positions.get(i), (position, item) -> item.withFailure(overall));
                     }
                 };
-        return new BatchSender(client, clock, items, listener).send();
+        return new BatchSender(clock, items, listener).send();
     }
 
     /**

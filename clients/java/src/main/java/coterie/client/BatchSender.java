@@ -13,7 +13,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,7 +45,6 @@ final class BatchSender {
     /** Matches the {@code Retry-After} that a node sends for a single request. */
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
-    private final Coterie client;
     private final InstantSource clock;
     private final List<Item> items;
     private final Result[] results;
@@ -60,25 +60,31 @@ final class BatchSender {
      *     success. A write that is in flight counts as failed, in case the batch is cancelled.
      */
     BatchSender(
-            Coterie client,
             InstantSource clock,
             List<Item> items,
             BiConsumer<Integer, @Nullable CoterieException> listener) {
         this.listener = listener;
-        this.client = client;
         this.clock = clock;
         this.items = items;
         this.results = new Result[items.size()];
         this.routes = new String[items.size()];
     }
 
+    /** Options apply to a whole HTTP request. */
+    private record Group(@Nullable Endpoint replica, ViewOptions options) {}
+
     /** With direct routing, each key goes to one of its replicas, and those work in parallel. */
     CompletableFuture<List<Result>> send() {
-        Map<@Nullable Endpoint, List<Integer>> groups = new HashMap<>();
+        Map<Group, List<Integer>> groups = new LinkedHashMap<>();
+        Set<@Nullable Endpoint> used = new HashSet<>();
         for (int i = 0; i < items.size(); i++) {
+            Coterie view = items.get(i).view();
             routes[i] = items.get(i).target();
-            Endpoint replica = chooseReplica(client.replicasOf(routes[i]), groups.keySet());
-            List<Integer> group = groups.computeIfAbsent(replica, node -> new ArrayList<>());
+            Endpoint replica = chooseReplica(view.replicasOf(routes[i]), used);
+            used.add(replica);
+            List<Integer> group =
+                    groups.computeIfAbsent(
+                            new Group(replica, view.options()), _ -> new ArrayList<>());
             group.add(i);
             routes[i] = routes[group.get(0)];
         }
@@ -120,7 +126,11 @@ final class BatchSender {
                 part.stream()
                         .map(items::get)
                         .anyMatch(item -> item.value() != null && item.isRepeatable());
-        return endWithBatch(send(part, hasRepeatablePut ? client.newAttemptTag() : null, 1));
+        return endWithBatch(send(part, hasRepeatablePut ? viewOf(part).newAttemptTag() : null, 1));
+    }
+
+    private Coterie viewOf(List<Integer> part) {
+        return items.get(part.getFirst()).view();
     }
 
     private <T> CompletableFuture<T> endWithBatch(CompletableFuture<T> step) {
@@ -163,6 +173,7 @@ final class BatchSender {
                 Request.of("POST", "/v1/batch")
                         .with(Bucket.OVERWRITE_HEADER, "false")
                         .withBody("application/x-ndjson", body.toByteArray());
+        Coterie client = viewOf(part);
         Coterie partClient =
                 client.withTimeout(
                         client.timeout().multipliedBy(1 + part.size() / REQUESTS_PER_TIMEOUT));
@@ -229,7 +240,7 @@ final class BatchSender {
         return Cancellation.compose(
                 retriableRequests(candidates),
                 retries ->
-                        retries.isEmpty() || attempt >= client.attempts()
+                        retries.isEmpty() || attempt >= viewOf(retries).attempts()
                                 ? CompletableFuture.completedFuture(null)
                                 : Cancellation.compose(
                                         Threads.pause(
@@ -259,6 +270,9 @@ final class BatchSender {
 
     private void store(int i, Result result, boolean wasPartResent) {
         boolean wasResent = !items.get(i).isRead() && (wasPartResent || isUnknown(i));
+        if (wasResent) {
+            items.get(i).view().options().resends().report();
+        }
         results[i] = wasResent ? result.afterResend() : result;
         listener.accept(i, results[i].failure().orElse(null));
     }
@@ -278,7 +292,7 @@ final class BatchSender {
             all =
                     all.thenCompose(isSafe ->
                             isSafe
-                                    ? endWithBatch(client.mayResendTo(bucket, mode))
+                                    ? endWithBatch(viewOf(requests).mayResendTo(bucket, mode))
                                     : CompletableFuture.completedFuture(false));
         }
         return all;
@@ -356,8 +370,8 @@ final class BatchSender {
         // A partial read or map update has only partialRead.
         boolean isRejected =
                 isPartial
-                        ? !client.acceptsPartial(partialRead, item.value() == null)
-                        : partialRead != null && !item.isRead() && client.failsOnPartial();
+                        ? !item.view().acceptsPartial(partialRead, item.value() == null)
+                        : partialRead != null && !item.isRead() && item.view().failsOnPartial();
         if (isRejected) {
             return new Result(item, List.of(), null, CoterieException.partial());
         }

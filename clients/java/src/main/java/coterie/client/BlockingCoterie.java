@@ -102,7 +102,13 @@ public final class BlockingCoterie implements AutoCloseable {
     /** See {@link Coterie#transact(String, Class, Function)}. */
     public <R extends @Nullable Object> R transact(
             String once, Class<R> resultType, Function<TransactionScope, R> body) {
-        return transact(List.of(), once, Codec.json(resultType), body);
+        return transact(once, "", resultType, body);
+    }
+
+    /** See {@link Coterie#transact(String, String, Class, Function)}. */
+    public <R extends @Nullable Object> R transact(
+            String once, String request, Class<R> resultType, Function<TransactionScope, R> body) {
+        return transact(List.of(), once, request, Codec.json(resultType), body);
     }
 
     /** See {@link Coterie#transact(List, String, Codec, Function)}. */
@@ -111,9 +117,19 @@ public final class BlockingCoterie implements AutoCloseable {
             String once,
             Codec<R> resultCodec,
             Function<TransactionScope, R> body) {
+        return transact(keys, once, "", resultCodec, body);
+    }
+
+    /** See {@link Coterie#transact(List, String, String, Codec, Function)}. */
+    public <R extends @Nullable Object> R transact(
+            List<? extends StrongKey<?>> keys,
+            String once,
+            String request,
+            Codec<R> resultCodec,
+            Function<TransactionScope, R> body) {
         return await(
-                CallingThread.<R>run(
-                        executor -> client.transact(keys, once, resultCodec, body, executor)));
+                CallingThread.<R>run(executor ->
+                        client.transact(keys, once, request, resultCodec, body, executor)));
     }
 
     /** See {@link Coterie#properties}. */

@@ -65,6 +65,10 @@ public final class Bucket<T> {
         return new Bucket<>(client, name, codec, merge, newExpiry);
     }
 
+    Coterie client() {
+        return client;
+    }
+
     Bucket<T> withClient(Coterie view) {
         return new Bucket<>(view, name, codec, merge, expiry);
     }

@@ -5,14 +5,11 @@ import static coterie.client.RetryPauses.min;
 import coterie.client.RequestDispatcher.Mode;
 import coterie.client.internal.AttemptTag;
 import coterie.client.internal.FailureText;
+import coterie.client.internal.ForeignResponseException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ConnectException;
-import java.net.UnknownHostException;
-import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,7 +25,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -268,7 +264,9 @@ final class Call {
 
     private synchronized @Nullable Endpoint choose() {
         boolean isRepeatable = isRead || (isAlwaysResent() && dispatcher.attempts() > 1);
-        return nodes.choose(plan.routeBy(), turn, tried, isRepeatable);
+        // Only the connections to given URLs can stream a response.
+        String target = plan.modes().contains(Mode.STREAMED) ? "" : plan.routeBy();
+        return nodes.choose(target, turn, tried, isRepeatable);
     }
 
     private synchronized void failForRegion() {
@@ -311,7 +309,7 @@ final class Call {
         tried.add(node);
         hasSpareAttempt |= isRead && node.isDiscovered();
         if (mayHaveApplied || isHedged) {
-            resends.listener().run();
+            resends.report();
         }
     }
 
@@ -322,20 +320,20 @@ final class Call {
     private void sendTo(Endpoint node) {
         boolean isProbing = needsProbe(node);
         int connections = isQueued ? 1 : 0;
+        RevocableBody body = null;
         node.inFlight.addAndGet(connections);
         try {
             if (isProbing) {
-                node.onResponse(
-                        transport.probe(
-                                node.address(HttpClients.newRequest(), "/health/live"),
-                                min(min(timeout, Endpoint.PROBE_TIMEOUT), timeLeft()),
-                                abort));
-                isProbing = false;
+                Duration time = min(min(timeout, Endpoint.PROBE_TIMEOUT), timeLeft());
+                node.onResponse(node.checkHealth("/health/live", time, abort));
             }
-            onResponse(node, exchange(node));
+            Duration nodeWait = plan.nodeWait();
+            Request current = plan.poll() == null ? request : plan.poll().request().apply(nodeWait);
+            body = new RevocableBody(current.body(), isRead);
+            onResponse(node, exchange(node, current, body, nodeWait));
         } catch (IOException | TimeoutException e) {
             if (!abort.isDone()) {
-                onFailure(node, e, isProbing);
+                onFailure(node, e, body == null || body.tryRevoke());
             }
         } catch (InterruptedException e) {
             onInterrupt(e);
@@ -356,22 +354,25 @@ final class Call {
                 && (isRead || request.isIdempotent() || plan.modes().contains(Mode.IDEMPOTENT));
     }
 
-    private HttpResponse<InputStream> exchange(Endpoint node)
+    private HttpResponse<InputStream> exchange(
+            Endpoint node, Request current, RevocableBody body, Duration nodeWait)
             throws IOException, TimeoutException, InterruptedException {
         long startNanos = System.nanoTime();
-        Duration nodeWait = plan.nodeWait();
-        Request current = plan.poll() == null ? request : plan.poll().request().apply(nodeWait);
-        HttpRequest.Builder builder = HttpClients.withBody(takeTemplate(), current);
+        HttpRequest.Builder builder = takeTemplate().method(current.method(), body);
         if (tag != null) {
             builder.setHeader(AttemptTag.HEADER, tag.headerValue());
         }
         CompletableFuture<Void> abortAttempt = abort.copy();
         Exchange exchange =
-                transport.send(
-                        node.address(builder, current.target()),
+                new Exchange(
+                        node.send(
+                                builder,
+                                current.target(),
+                                body,
+                                plan.modes().contains(Mode.STREAMED)),
+                        body,
                         min(exchangeTimeout.plus(nodeWait), timeLeft()),
                         connectTimeout(node),
-                        plan.modes().contains(Mode.STREAMED),
                         abortAttempt);
         HttpResponse<InputStream> response =
                 nodes.usesProbes()
@@ -381,6 +382,11 @@ final class Call {
             Duration interval = isQueued ? CHECK_INTERVAL : Endpoint.PROBE_INTERVAL;
             check(node, interval, abortAttempt);
             response = exchange.poll(interval);
+        }
+        int status = response.statusCode();
+        if ((status <= 300 || status == 304) && !ClusterHeader.isFromNode(response)) {
+            Response.closeUnchecked(response.body());
+            throw new ForeignResponseException(ClusterHeader.describeForeign(status));
         }
         node.onResponse(response);
         if (isKeyRead) {
@@ -468,11 +474,12 @@ final class Call {
             response.discard();
             return;
         }
-        if (response.status() >= 500 && nodes.usesProbes()) {
+        int status = response.status();
+        if (status >= 500 && nodes.usesProbes()) {
             node.probeAtMostEvery(CHECK_INTERVAL);
         }
         Duration wait = response.retryAfter();
-        if (CoterieException.isRetriable(response.status())
+        if (CoterieException.isRetriable(status)
                 && wait.compareTo(RetryPauses.MAX_RETRY_AFTER) <= 0) {
             // Retry-After applies only to this node, so another node may be tried sooner.
             if (!wait.isZero()) {
@@ -482,23 +489,21 @@ final class Call {
                                 + wait.plus(RetryPauses.afterFailure(tried.size())).toNanos());
             }
             retryOr(node, response.hasUnknownOutcome(), () -> finish(deliver));
-        } else if (response.status() == 401 && node.isDiscovered()) {
+        } else if (status == 401 && node.isDiscovered()) {
             // A proxy at the given URLs may add the access token.
             node.distrust();
             retryOr(node, false, () -> finish(deliver));
+        } else if ((status == 404 || status == 412) && !ClusterHeader.isFromNode(httpResponse)) {
+            // The caller would take these for a missing key or a failed condition.
+            String detail = node.url + ": " + ClusterHeader.describeForeign(status);
+            boolean isUnknown = !isRead && response.earlierAttemptMayHaveApplied();
+            fail(new CoterieException(status, "http-" + status, detail, isUnknown, null));
         } else {
             finish(deliver);
         }
     }
 
-    private synchronized void onFailure(Endpoint node, Throwable cause, boolean wasProbe) {
-        boolean wasNotSent =
-                wasProbe
-                        || cause instanceof ConnectException
-                        || cause instanceof HttpConnectTimeoutException
-                        || cause instanceof UnknownHostException
-                        || (cause instanceof SSLHandshakeException
-                                && FailureText.causedBy(cause, CertificateException.class));
+    private synchronized void onFailure(Endpoint node, Throwable cause, boolean wasNotSent) {
         node.onFailure();
         failures.put(node.url, node.url + ": " + FailureText.of(node.url, cause));
         boolean isUnknown = !(wasNotSent || isRead);

@@ -1,6 +1,7 @@
 package coterie.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.Routing.Direct;
 import coterie.client.Routing.OtherRegions;
 import coterie.client.internal.AttemptTag;
 import java.io.IOException;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -54,28 +54,22 @@ public final class Coterie implements AutoCloseable {
             List.of("Coterie-N", "Coterie-R", "Coterie-W", "Coterie-Quorum");
 
     private final RequestDispatcher dispatcher;
-    private final Map<String, String> headers;
-    private final Duration timeout;
-    private final Resends resends;
-    private final boolean failsOnPartial;
+    private final ViewOptions defaults;
+    private final ViewOptions options;
     private final OnceRecords onceRecords;
     private final @Nullable Thread blockedCaller;
 
     private Coterie(
             RequestDispatcher dispatcher,
-            Map<String, String> headers,
-            Duration timeout,
-            Resends resends,
-            boolean failsOnPartial,
+            ViewOptions defaults,
+            ViewOptions options,
             OnceRecords onceRecords,
             @Nullable Thread blockedCaller) {
-        this.blockedCaller = blockedCaller;
-        this.onceRecords = onceRecords;
-        this.failsOnPartial = failsOnPartial;
-        this.resends = resends;
-        this.timeout = timeout;
         this.dispatcher = dispatcher;
-        this.headers = headers;
+        this.defaults = defaults;
+        this.options = options;
+        this.onceRecords = onceRecords;
+        this.blockedCaller = blockedCaller;
     }
 
     /**
@@ -103,7 +97,7 @@ public final class Coterie implements AutoCloseable {
         private int attempts = 5;
         private boolean probesBeforeWrites;
         private boolean isPlain;
-        private boolean isDirect = true;
+        private Direct direct = Direct.IF_A_URL_IS_ANNOUNCED;
         private @Nullable String region;
         private OtherRegions otherRegions = OtherRegions.NEVER;
 
@@ -200,11 +194,12 @@ public final class Coterie implements AutoCloseable {
 
         /**
          * Sets whether the client discovers the members, and sends each request for a key straight
-         * to a replica, as it does by default. The given URLs serve the keys of members that it
-         * cannot reach. With false, it connects only to those URLs.
+         * to a replica. By default, it does so only if one of its URLs is an address that a member
+         * announces, so it stays in a tunnel or behind a proxy. The given URLs serve the keys of
+         * members that it cannot reach. With false, it connects only to those URLs.
          */
         public Builder directRouting(boolean isEnabled) {
-            isDirect = isEnabled;
+            direct = isEnabled ? Direct.ALWAYS : Direct.NEVER;
             return this;
         }
 
@@ -251,37 +246,40 @@ public final class Coterie implements AutoCloseable {
                 throw new IllegalArgumentException(
                         "plainRotation() cannot be combined with region()");
             }
-            Routing routing = new Routing(isPlain, isDirect && !isPlain, region, otherRegions);
+            Routing routing =
+                    new Routing(isPlain, isPlain ? Direct.NEVER : direct, region, otherRegions);
             Transport transport = new Transport(HttpClients.acquire(tls, urls), maxConnections);
+            ViewOptions options = new ViewOptions(headers, timeout, Resends.DEFAULT, false);
             return new Coterie(
                     new RequestDispatcher(urls, transport, routing, attempts, probesBeforeWrites),
-                    headers,
-                    timeout,
-                    Resends.DEFAULT,
-                    false,
+                    options,
+                    options,
                     OnceRecords.DEFAULT,
                     null);
         }
     }
 
+    private Coterie view(ViewOptions others) {
+        return new Coterie(dispatcher, defaults, others, onceRecords, blockedCaller);
+    }
+
     /** Returns a view of this client whose requests have these options. */
     public Coterie with(Options options) {
+        ViewOptions own = this.options;
         Coterie view =
-                new Coterie(
-                        dispatcher,
-                        headers,
-                        timeout,
-                        options.allowsResends() ? resends : resends.forbidden(),
-                        failsOnPartial || options.failsOnPartial(),
-                        onceRecords,
-                        blockedCaller);
+                view(
+                        new ViewOptions(
+                                own.headers(),
+                                own.timeout(),
+                                options.allowsResends() ? own.resends() : own.resends().forbidden(),
+                                own.failsOnPartial() || options.failsOnPartial()));
         for (Map.Entry<String, String> header : options.headers().entrySet()) {
             view = view.with(header.getKey(), header.getValue());
         }
         String millis = options.headers().get(Options.TIMEOUT_HEADER);
         Duration minTimeout =
                 millis == null ? Duration.ZERO : TIMEOUT_MARGIN.plusMillis(Long.parseLong(millis));
-        return minTimeout.compareTo(timeout) > 0 ? view.withTimeout(minTimeout) : view;
+        return minTimeout.compareTo(own.timeout()) > 0 ? view.withTimeout(minTimeout) : view;
     }
 
     /**
@@ -289,12 +287,11 @@ public final class Coterie implements AutoCloseable {
      * Coterie-Attempt}, which must differ for each write.
      */
     public Coterie with(String header, String value) {
-        Map<String, String> updated = copyOfHeaders();
+        Map<String, String> updated = options.copyOfHeaders();
         updated.put(header, Objects.requireNonNull(value, header + " is null"));
         updated.remove(AttemptTag.HEADER);
         HttpClients.checkHeader(header, value);
-        return new Coterie(
-                dispatcher, updated, timeout, resends, failsOnPartial, onceRecords, blockedCaller);
+        return view(options.withHeaders(updated));
     }
 
     /**
@@ -302,55 +299,55 @@ public final class Coterie implements AutoCloseable {
      * first attempt on it, so their futures are usually done when they are returned.
      */
     Coterie onCallingThread() {
-        return new Coterie(
-                dispatcher,
-                headers,
-                timeout,
-                resends,
-                failsOnPartial,
-                onceRecords,
-                Thread.currentThread());
+        return new Coterie(dispatcher, defaults, options, onceRecords, Thread.currentThread());
     }
 
     Coterie withoutResends() {
-        return new Coterie(
-                dispatcher,
-                headers,
-                timeout,
-                resends.forbidden(),
-                failsOnPartial,
-                onceRecords,
-                blockedCaller);
+        return view(options.withResends(options.resends().forbidden()));
     }
 
     Coterie reportingResendsTo(Runnable listener) {
-        return new Coterie(
-                dispatcher,
-                headers,
-                timeout,
-                resends.reportedTo(listener),
-                failsOnPartial,
-                onceRecords,
-                blockedCaller);
+        return view(options.withResends(options.resends().reportedTo(listener)));
     }
 
     Coterie withoutHeaders(List<String> names) {
-        Map<String, String> remaining = copyOfHeaders();
+        Map<String, String> remaining = options.copyOfHeaders();
         names.forEach(remaining::remove);
-        return new Coterie(
-                dispatcher,
-                remaining,
-                timeout,
-                resends,
-                failsOnPartial,
-                onceRecords,
-                blockedCaller);
+        return view(options.withHeaders(remaining));
     }
 
-    private Map<String, String> copyOfHeaders() {
-        Map<String, String> copy = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        copy.putAll(headers);
-        return copy;
+    /**
+     * Returns a view that also has the options of the view from which a bucket of a transaction or
+     * a batch comes, such as its fence.
+     *
+     * @throws IllegalArgumentException if they cannot all act
+     */
+    Coterie including(Coterie other) {
+        if (!dispatcher.transport.equals(other.dispatcher.transport)) {
+            throw new IllegalArgumentException("the bucket belongs to another client");
+        }
+        return options.equals(other.options)
+                ? this
+                : view(options.including(other.options, defaults));
+    }
+
+    ViewOptions options() {
+        return options;
+    }
+
+    boolean isFenced() {
+        return options.headers().containsKey(Lock.FENCING_TOKEN_HEADER);
+    }
+
+    /** For the requests in which a node would ignore the fence. */
+    private void requireNoFence(String subject) {
+        if (isFenced()) {
+            throw new IllegalArgumentException(
+                    Lock.FENCING_TOKEN_HEADER
+                            + " cannot guard "
+                            + subject
+                            + "; use a client without it");
+        }
     }
 
     /**
@@ -366,7 +363,7 @@ public final class Coterie implements AutoCloseable {
      * that a session wrote.
      */
     Coterie forListing() {
-        Map<String, String> currentHeaders = copyOfHeaders();
+        Map<String, String> currentHeaders = options.copyOfHeaders();
         if (!"session".equals(currentHeaders.get("Coterie-Consistency"))
                 && !currentHeaders.containsKey("Coterie-Session")) {
             return this;
@@ -380,14 +377,7 @@ public final class Coterie implements AutoCloseable {
      * attempt}.
      */
     public Coterie withTimeout(Duration time) {
-        return new Coterie(
-                dispatcher,
-                headers,
-                requireTimeout(time),
-                resends,
-                failsOnPartial,
-                onceRecords,
-                blockedCaller);
+        return view(options.withTimeout(requireTimeout(time)));
     }
 
     private static Duration requireTimeout(Duration time) {
@@ -414,8 +404,7 @@ public final class Coterie implements AutoCloseable {
     }
 
     private Coterie withOnceRecords(OnceRecords records) {
-        return new Coterie(
-                dispatcher, headers, timeout, resends, failsOnPartial, records, blockedCaller);
+        return new Coterie(dispatcher, defaults, options, records, blockedCaller);
     }
 
     <T> StrongKey<T> onceRecord(String key, Codec<T> codec) {
@@ -423,7 +412,7 @@ public final class Coterie implements AutoCloseable {
     }
 
     void rejectRequestId() {
-        if (headers.containsKey(Request.ID_HEADER)) {
+        if (options.headers().containsKey(Request.ID_HEADER)) {
             throw new IllegalArgumentException(
                     Request.ID_HEADER
                             + " identifies one write, so give a strong update or transact the"
@@ -433,12 +422,12 @@ public final class Coterie implements AutoCloseable {
 
     /** Returns the caller's own request id, or else a new one. */
     String requestId() {
-        String own = headers.get(Request.ID_HEADER);
+        String own = options.headers().get(Request.ID_HEADER);
         return own == null ? UUID.randomUUID().toString() : own;
     }
 
     Duration timeout() {
-        return timeout;
+        return options.timeout();
     }
 
     int attempts() {
@@ -456,13 +445,7 @@ public final class Coterie implements AutoCloseable {
      */
     public Coterie at(String... addresses) {
         return new Coterie(
-                dispatcher.withAddresses(addresses),
-                headers,
-                timeout,
-                resends,
-                failsOnPartial,
-                onceRecords,
-                blockedCaller);
+                dispatcher.withAddresses(addresses), defaults, options, onceRecords, blockedCaller);
     }
 
     /**
@@ -500,8 +483,7 @@ public final class Coterie implements AutoCloseable {
     /** A bucket's properties, in the form of the HTTP API. */
     public CompletableFuture<JsonNode> properties(String bucket) {
         return Cancellation.map(
-                send(Request.of("GET", "/v1/buckets/" + Request.escape(bucket))),
-                response -> response.document());
+                send(propertiesRequest("GET", bucket)), response -> response.document());
     }
 
     /**
@@ -509,7 +491,7 @@ public final class Coterie implements AutoCloseable {
      * every member, unless the result has the field {@code partial}.
      */
     public CompletableFuture<JsonNode> updateProperties(String bucket, PropertyChanges changes) {
-        Request request = Request.of("PATCH", "/v1/buckets/" + Request.escape(bucket));
+        Request request = propertiesRequest("PATCH", bucket);
         return Cancellation.write(
                 Cancellation.map(
                         send(request.withBody("application/json", changes.toJson())),
@@ -520,8 +502,12 @@ public final class Coterie implements AutoCloseable {
     public CompletableFuture<Void> deleteProperties(String bucket) {
         return Cancellation.write(
                 Cancellation.accept(
-                        send(Request.of("DELETE", "/v1/buckets/" + Request.escape(bucket))),
-                        Response::successful));
+                        send(propertiesRequest("DELETE", bucket)), Response::successful));
+    }
+
+    private Request propertiesRequest(String method, String bucket) {
+        requireNoFence("bucket properties");
+        return Request.of(method, "/v1/buckets/" + Request.escape(bucket));
     }
 
     /** Begins a batch of requests for ordinary keys. */
@@ -562,25 +548,48 @@ public final class Coterie implements AutoCloseable {
 
     /**
      * Like {@link #transact(Function)}, but a call that repeats the id changes nothing, and returns
-     * the first call's result. That holds for {@linkplain #withOnceTtl a day}, through any client.
-     * The result is recorded as JSON. It must be null, or equal its decoded copy.
+     * the first call's result. That holds for {@linkplain #withOnceTtl a day}. The result is
+     * recorded as JSON. It must be null, or equal its decoded copy.
      *
      * @param once any id of the request
      */
     public <R extends @Nullable Object> CompletableFuture<R> transact(
             String once, Class<R> resultType, Function<TransactionScope, R> body) {
-        return transact(List.of(), once, Codec.json(resultType), body);
+        return transact(once, "", resultType, body);
     }
 
     /**
-     * Like {@link #transact(String, Class, Function)}, with keys to read beforehand, and a codec.
+     * Like {@link #transact(String, Class, Function)}, but a call that repeats the id with another
+     * description fails with the code {@code id-in-use}.
+     *
+     * @param request any text that describes the request, such as its arguments
+     */
+    public <R extends @Nullable Object> CompletableFuture<R> transact(
+            String once, String request, Class<R> resultType, Function<TransactionScope, R> body) {
+        return transact(List.of(), once, request, Codec.json(resultType), body);
+    }
+
+    /**
+     * Like {@link #transact(String, Class, Function)}, with keys to read beforehand, and a codec. A
+     * call that repeats the id with other keys fails with the code {@code id-in-use}.
      */
     public <R extends @Nullable Object> CompletableFuture<R> transact(
             List<? extends StrongKey<?>> keys,
             String once,
             Codec<R> resultCodec,
             Function<TransactionScope, R> body) {
-        return Cancellation.write(transact(keys, once, resultCodec, body, Threads::runCallback));
+        return transact(keys, once, "", resultCodec, body);
+    }
+
+    /** Like {@link #transact(List, String, Codec, Function)}, with a description of the request. */
+    public <R extends @Nullable Object> CompletableFuture<R> transact(
+            List<? extends StrongKey<?>> keys,
+            String once,
+            String request,
+            Codec<R> resultCodec,
+            Function<TransactionScope, R> body) {
+        return Cancellation.write(
+                transact(keys, once, request, resultCodec, body, Threads::runCallback));
     }
 
     <R extends @Nullable Object> CompletableFuture<R> transact(
@@ -599,6 +608,7 @@ public final class Coterie implements AutoCloseable {
     <R extends @Nullable Object> CompletableFuture<R> transact(
             List<? extends StrongKey<?>> keys,
             String once,
+            String request,
             Codec<R> codec,
             Function<TransactionScope, R> body,
             Executor executor) {
@@ -607,6 +617,7 @@ public final class Coterie implements AutoCloseable {
                         withoutConsistencyHeaders(),
                         keys,
                         once,
+                        request,
                         codec,
                         executor,
                         tx -> Optional.ofNullable(body.apply(tx))));
@@ -633,6 +644,7 @@ public final class Coterie implements AutoCloseable {
 
     /** Begins a request for a lock that renews itself. */
     public LockBuilder lock(String name) {
+        requireNoFence("a lock");
         return new LockBuilder(this, name);
     }
 
@@ -644,7 +656,10 @@ public final class Coterie implements AutoCloseable {
         return lock(name).owner(owner).ttl(ttl).acquireWithoutRenewals();
     }
 
-    /** Sends any request of the HTTP API. An error response is returned, not thrown. */
+    /**
+     * Sends any request of the HTTP API. An error response is returned, not thrown, except a 404 or
+     * 412 that does not come from a node.
+     */
     public CompletableFuture<Response> send(Request request) {
         return forCaller(request, send(request, CallPlan.of(request)));
     }
@@ -665,10 +680,10 @@ public final class Coterie implements AutoCloseable {
 
     CompletableFuture<Response> send(Request request, CallPlan plan) {
         return dispatcher.send(
-                request.withDefaults(headers),
-                timeout,
+                request.withDefaults(options.headers()),
+                options.timeout(),
                 plan,
-                resends,
+                options.resends(),
                 Thread.currentThread().equals(blockedCaller));
     }
 
@@ -679,27 +694,27 @@ public final class Coterie implements AutoCloseable {
      * @param read a value of {@code Coterie-Partial-Read}, or null if it is unknown
      */
     boolean acceptsPartial(@Nullable String read, boolean isDelete) {
-        return !failsOnPartial
+        return !failsOnPartial()
                 && ("some-primaries".equals(read) || ("only-fallbacks".equals(read) && !isDelete));
     }
 
     boolean failsOnPartial() {
-        return failsOnPartial;
+        return options.failsOnPartial();
     }
 
     /** Call this once the write is stored. */
     void failIfPartialIsRejected(boolean isPartial) {
-        if (isPartial && failsOnPartial) {
+        if (isPartial && failsOnPartial()) {
             throw CoterieException.partial();
         }
     }
 
     boolean allowsResends() {
-        return resends.areAllowed();
+        return options.resends().areAllowed();
     }
 
     boolean resendsWrites() {
-        return attempts() > 1 && resends.areAllowed() && !dispatcher.nodes.routing().isPlain();
+        return attempts() > 1 && allowsResends() && !dispatcher.nodes.routing().isPlain();
     }
 
     /** Returns null if this view resends no puts. */

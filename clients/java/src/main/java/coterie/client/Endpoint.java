@@ -1,6 +1,7 @@
 package coterie.client;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -26,6 +27,7 @@ final class Endpoint {
 
     private final String base;
     private final Transport transport;
+    private final @Nullable LookupThread lookups;
     private volatile @Nullable String expectedCluster;
     private volatile @Nullable String region;
     private final AtomicInteger probes = new AtomicInteger();
@@ -38,16 +40,25 @@ final class Endpoint {
     private volatile @Nullable Long probedAtNanos;
     private CompletableFuture<Void> probe = CompletableFuture.completedFuture(null);
 
-    Endpoint(String url, Transport transport) {
+    /**
+     * @param cluster the cluster's id if the address was discovered, or null if it was given
+     */
+    Endpoint(String url, Transport transport, @Nullable String cluster) {
         this.url = url.replaceFirst("/$", "");
         this.base = HttpClients.unescapeZone(this.url);
         this.transport = transport;
+        this.expectedCluster = cluster;
+        this.lookups =
+                cluster == null && HttpClients.needsLookups(this.url)
+                        ? new LookupThread(transport.http)
+                        : null;
     }
 
-    /** Marks a discovered address, which another cluster may use now or later. */
+    /** Follows a discovered address to the cluster's current id. */
     void expectCluster(String id) {
         if (!id.equals(expectedCluster)) {
             region = null;
+            probes.set(0);
             expectedCluster = id;
         }
     }
@@ -64,7 +75,7 @@ final class Endpoint {
 
     /**
      * Whether the application gave this URL, or a probe has confirmed the cluster's id since the
-     * last failure. A node names its region only if the id in the probe is its own.
+     * last failure.
      */
     boolean isTrusted() {
         return !isDiscovered() || (region != null && !hasFailed());
@@ -142,10 +153,39 @@ final class Endpoint {
         failedAtNanos = System.nanoTime();
     }
 
-    HttpRequest address(HttpRequest.Builder builder, String target) throws IOException {
-        builder.uri(HttpClients.uri(base, target));
+    /**
+     * Begins an exchange without blocking. Cancelling the result ends it.
+     *
+     * @param builder has the method, the headers and this body
+     * @param isStreamed whether the headers complete the exchange; only for a given URL
+     */
+    CompletableFuture<HttpResponse<InputStream>> send(
+            HttpRequest.Builder builder, String target, RevocableBody body, boolean isStreamed)
+            throws IOException {
         String cluster = expectedCluster;
-        return (cluster == null ? builder : builder.setHeader("Coterie-Cluster", cluster)).build();
+        if (cluster != null) {
+            builder.setHeader(ClusterHeader.NAME, cluster);
+            return transport.members.send(
+                    new MemberConnections.Destination(base, cluster),
+                    () -> address(builder, target),
+                    body);
+        }
+        return lookups == null
+                ? HttpClients.send(transport.http, address(builder, target), isStreamed)
+                : lookups.send(() -> address(builder, target), isStreamed);
+    }
+
+    private HttpRequest address(HttpRequest.Builder builder, String target) throws IOException {
+        return builder.uri(HttpClients.uri(base, target)).build();
+    }
+
+    /** Exchanges a health check, which has no access token. */
+    HttpResponse<InputStream> checkHealth(
+            String path, Duration timeout, CompletableFuture<Void> abort)
+            throws IOException, TimeoutException, InterruptedException {
+        RevocableBody body = new RevocableBody(new byte[0], true);
+        var response = send(HttpClients.newRequest().method("GET", body), path, body, false);
+        return new Exchange(response, body, timeout, timeout, abort).await();
     }
 
     void probeAtMostEvery(Duration interval) {
@@ -166,14 +206,12 @@ final class Endpoint {
         return probe;
     }
 
-    /** A probe has no access token, because a discovered address is not yet known to be a node. */
     private void runProbe(CompletableFuture<Void> done) {
         if (silentSinceNanos == null) {
             silentSinceNanos = System.nanoTime();
         }
         try {
-            HttpRequest request = address(HttpClients.newRequest(), "/health/ready");
-            onProbed(transport.probe(request, PROBE_TIMEOUT, new CompletableFuture<>()));
+            onProbed(checkHealth("/health/ready", PROBE_TIMEOUT, new CompletableFuture<>()));
             done.complete(null);
         } catch (IOException
                 | TimeoutException

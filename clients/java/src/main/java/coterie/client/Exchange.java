@@ -1,37 +1,24 @@
 package coterie.client;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpHeaders;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodySubscriber;
-import java.net.http.HttpResponse.BodySubscribers;
-import java.net.http.HttpResponse.ResponseInfo;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One HTTP request and its response. The thread that waits for it also enforces its timeouts, so it
  * needs no timer. The JDK's own timeout would not cover the body.
- *
- * <p>It uses {@code sendAsync}, because only an interrupt ends {@code send}, and on the
- * application's thread that could hide the application's own interrupt.
  */
 final class Exchange {
 
-    private final HttpRequest request;
+    private final RevocableBody body;
     private final long startNanos = System.nanoTime();
     private final long timeoutNanos;
     private final long connectTimeoutNanos;
@@ -39,44 +26,21 @@ final class Exchange {
     private final CompletableFuture<?> ended;
 
     /**
-     * Sends the request.
-     *
-     * @param connectTimeout ends the exchange earlier if its {@link RevocableBody} is still unsent
-     * @param isStreamed whether the headers of a successful response complete the exchange
+     * @param response is cancelled to end the exchange
+     * @param connectTimeout ends the exchange earlier if its body is still unsent
      * @param abort ends the exchange like a timeout when it completes
      */
     Exchange(
-            HttpClient http,
-            HttpRequest request,
+            CompletableFuture<HttpResponse<InputStream>> response,
+            RevocableBody body,
             Duration timeout,
             Duration connectTimeout,
-            boolean isStreamed,
             CompletableFuture<Void> abort) {
-        this.request = request;
+        this.response = response;
+        this.body = body;
         this.timeoutNanos = TimeUnit.NANOSECONDS.convert(timeout);
         this.connectTimeoutNanos = TimeUnit.NANOSECONDS.convert(connectTimeout);
-        // The JDK completes its future in the common pool, which the application may occupy, or on
-        // a new thread if there are two cores. It skips that step if the future is already done.
-        CompletableFuture<HttpResponse<InputStream>> received = new CompletableFuture<>();
-        this.response =
-                HttpClients.sendAsync(
-                        http,
-                        request,
-                        info ->
-                                BodySubscribers.mapping(
-                                        subscriber(info, isStreamed),
-                                        body -> {
-                                            received.complete(new Received(request, info, body));
-                                            return body;
-                                        }));
-        var _ = received.thenAccept(response::complete);
         this.ended = CompletableFuture.anyOf(abort, response);
-    }
-
-    private static BodySubscriber<InputStream> subscriber(ResponseInfo info, boolean isStreamed) {
-        return isStreamed && info.statusCode() < 400
-                ? BodySubscribers.ofInputStream()
-                : BodySubscribers.mapping(BodySubscribers.ofByteArray(), ByteArrayInputStream::new);
     }
 
     /** Waits for the response. An exception ends the exchange, and closes its connection. */
@@ -104,7 +68,7 @@ final class Exchange {
         } catch (TimeoutException stillInFlight) {
             elapsedNanos = System.nanoTime() - startNanos;
             if (elapsedNanos < timeoutNanos
-                    && (elapsedNanos < connectTimeoutNanos || !tryRevoke())) {
+                    && (elapsedNanos < connectTimeoutNanos || !body.tryRevoke())) {
                 return null;
             }
         } catch (InterruptedException e) {
@@ -115,7 +79,7 @@ final class Exchange {
                     ? failure
                     : new IOException(e.getMessage(), e);
         }
-        boolean wasNotSent = tryRevoke();
+        boolean wasNotSent = body.tryRevoke();
         cancel();
         if (wasNotSent) {
             throw new HttpConnectTimeoutException("the request was not sent in time");
@@ -129,43 +93,5 @@ final class Exchange {
     private void cancel() {
         response.cancel(true);
         var _ = response.thenAccept(late -> Response.closeUnchecked(late.body()));
-    }
-
-    private boolean tryRevoke() {
-        return request.bodyPublisher().orElse(null) instanceof RevocableBody body
-                && body.tryRevoke();
-    }
-
-    private record Received(HttpRequest request, ResponseInfo info, InputStream body)
-            implements HttpResponse<InputStream> {
-        @Override
-        public int statusCode() {
-            return info.statusCode();
-        }
-
-        @Override
-        public HttpHeaders headers() {
-            return info.headers();
-        }
-
-        @Override
-        public HttpClient.Version version() {
-            return info.version();
-        }
-
-        @Override
-        public URI uri() {
-            return request.uri();
-        }
-
-        @Override
-        public Optional<HttpResponse<InputStream>> previousResponse() {
-            return Optional.empty();
-        }
-
-        @Override
-        public Optional<SSLSession> sslSession() {
-            return Optional.empty();
-        }
     }
 }

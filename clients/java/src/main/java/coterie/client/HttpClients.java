@@ -13,10 +13,13 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodySubscriber;
+import java.net.http.HttpResponse.BodySubscribers;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -32,8 +35,9 @@ final class HttpClients {
 
     private static final Pattern ESCAPED_ZONE = Pattern.compile("(\\[[^]]*)%25");
 
-    /** The JDK copies an array all at once, and allocates 32 kB or more for a stream. */
-    private static final int MAX_COPIED_BODY_BYTES = 64 * 1024;
+    /** A URL whose host is known without a name server. */
+    private static final Pattern NUMERIC_OR_LOCAL =
+            Pattern.compile("https?://([0-9.]+|\\[[^]]*]|localhost)([:/].*)?");
 
     private static final int MAX_PORT = 65_535;
 
@@ -58,26 +62,78 @@ final class HttpClients {
     private static final ThreadLocal<Boolean> IS_SENDING = ThreadLocal.withInitial(() -> false);
 
     /**
-     * Begins the exchange on this thread, as {@code send} does. That includes the name lookup,
-     * which must not block the few threads that all HTTPS connections share.
+     * Begins an exchange on this thread, including its name lookup. It uses {@code sendAsync},
+     * because only an interrupt ends {@code send}, and on the application's thread that could hide
+     * the application's own interrupt.
+     *
+     * @param isStreamed whether the headers of a successful response complete the exchange
      */
-    static <T> CompletableFuture<HttpResponse<T>> sendAsync(
-            HttpClient client, HttpRequest request, HttpResponse.BodyHandler<T> handler) {
+    static CompletableFuture<HttpResponse<InputStream>> send(
+            HttpClient client, HttpRequest request, boolean isStreamed) {
+        // The JDK completes its future in the common pool, which the application may occupy, or on
+        // a new thread if there are two cores. It skips that step if the future is already done.
+        CompletableFuture<HttpResponse<InputStream>> received = new CompletableFuture<>();
+        HttpResponse.BodyHandler<InputStream> handler =
+                info ->
+                        BodySubscribers.mapping(
+                                subscriber(isStreamed && info.statusCode() < 400),
+                                body -> {
+                                    received.complete(
+                                            new ReceivedResponse(
+                                                    request,
+                                                    info.statusCode(),
+                                                    info.headers(),
+                                                    body));
+                                    return body;
+                                });
         IS_SENDING.set(true);
         try {
-            return client.sendAsync(request, handler);
+            CompletableFuture<HttpResponse<InputStream>> response =
+                    client.sendAsync(request, handler);
+            var _ = received.thenAccept(response::complete);
+            return response;
         } finally {
             IS_SENDING.set(false);
         }
     }
 
-    private static void runTlsTask(Runnable task) {
-        if (IS_SENDING.get()) {
-            IS_SENDING.set(false);
-            task.run();
-        } else {
-            Threads.HTTP.execute(task);
+    private static BodySubscriber<InputStream> subscriber(boolean isStreamed) {
+        return isStreamed
+                ? BodySubscribers.ofInputStream()
+                : BodySubscribers.mapping(BodySubscribers.ofByteArray(), ByteArrayInputStream::new);
+    }
+
+    /** Runs the internal tasks of one of the JDK's clients. */
+    private static final class Tasks implements Executor {
+        private volatile Executor executor;
+
+        Tasks(Executor executor) {
+            this.executor = executor;
         }
+
+        @Override
+        public void execute(Runnable task) {
+            if (IS_SENDING.get()) {
+                IS_SENDING.set(false);
+                task.run();
+            } else {
+                executor.execute(task);
+            }
+        }
+    }
+
+    /**
+     * Prepares a client for a URL that {@link #needsLookups}. The JDK looks the name up again when
+     * it retries, which must block neither its selector nor the few threads for HTTPS.
+     */
+    static void expectLookups(HttpClient client) {
+        ((Tasks) client.executor().orElseThrow()).executor = Threads.REQUESTS;
+    }
+
+    /** Whether the JDK may ask a name server, for the host or a proxy. */
+    static boolean needsLookups(String url) {
+        return !NUMERIC_OR_LOCAL.matcher(url).matches()
+                || (isWellFormed(url) && hasForwardProxy(URI.create(unescapeZone(url))));
     }
 
     private static @Nullable HttpClient sharedPlaintextClient;
@@ -94,7 +150,7 @@ final class HttpClients {
                 HttpClient.newBuilder()
                         .connectTimeout(CONNECT_TIMEOUT)
                         .version(HttpClient.Version.HTTP_1_1)
-                        .executor(HttpClients::runTlsTask);
+                        .executor(new Tasks(Threads.HTTP));
         if (urls.stream().anyMatch(url -> url.startsWith("https:"))) {
             try {
                 return (tls == null ? builder : builder.sslContext(tls)).build();
@@ -104,7 +160,7 @@ final class HttpClients {
         }
         if (sharedPlaintextClient == null) {
             // Without TLS, the JDK's tasks cost less than handing them to another thread.
-            builder.executor(Runnable::run);
+            builder.executor(new Tasks(Runnable::run));
             sharedPlaintextClient =
                     builder.sslContext(emptyContext()).sslParameters(new SSLParameters()).build();
         }
@@ -185,21 +241,6 @@ final class HttpClients {
         return builder;
     }
 
-    /** Sets the body for one attempt. */
-    static HttpRequest.Builder withBody(HttpRequest.Builder builder, Request request) {
-        byte[] body = request.body();
-        HttpRequest.BodyPublisher publisher =
-                body.length == 0
-                        ? BodyPublishers.noBody()
-                        : body.length <= MAX_COPIED_BODY_BYTES
-                                ? BodyPublishers.ofByteArray(body)
-                                : BodyPublishers.fromPublisher(
-                                        BodyPublishers.ofInputStream(
-                                                () -> new ByteArrayInputStream(body)),
-                                        body.length);
-        return builder.method(request.method(), new RevocableBody(publisher));
-    }
-
     /** The JDK rejects host names with an underscore, which Docker Compose generates. */
     static URI uri(String url, String target) throws IOException {
         URI uri = URI.create(url + target);
@@ -218,11 +259,13 @@ final class HttpClients {
     /** Whether the URL has a path prefix, or the JVM's settings name an HTTP proxy for it. */
     static boolean isBehindProxy(String url) {
         URI uri = URI.create(unescapeZone(url));
+        return !uri.getRawPath().isEmpty() || hasForwardProxy(uri);
+    }
+
+    private static boolean hasForwardProxy(URI uri) {
         ProxySelector selector = ProxySelector.getDefault();
-        return !uri.getRawPath().isEmpty()
-                || (selector != null
-                        && selector.select(uri).stream()
-                                .anyMatch(proxy -> proxy.type() == Proxy.Type.HTTP));
+        return selector != null
+                && selector.select(uri).stream().anyMatch(proxy -> proxy.type() == Proxy.Type.HTTP);
     }
 
     /** The JDK rejects IPv6 zone ids in RFC 6874 syntax. */

@@ -11,6 +11,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -128,7 +129,7 @@ public final class MapChanges {
      * The id is any text that is not empty.
      */
     public MapChanges once(String id) {
-        if (requireEncodable(id).isEmpty()) {
+        if (requireEncodable(Objects.requireNonNull(id, "once is null")).isEmpty()) {
             throw new IllegalArgumentException("the id of once is empty");
         }
         requestId = VALID_ID.matcher(id).matches() ? id : sha256(id);

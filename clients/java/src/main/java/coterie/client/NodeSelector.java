@@ -63,7 +63,7 @@ final class NodeSelector {
     private volatile List<List<Endpoint>> replicasByPartition = List.of();
 
     NodeSelector(List<String> urls, Transport transport, Routing routing) {
-        this.seeds = urls.stream().map(url -> new Endpoint(url, transport)).toList();
+        this.seeds = urls.stream().map(url -> new Endpoint(url, transport, null)).toList();
         this.nodes = seeds;
         this.transport = transport;
         this.routing = routing;
@@ -290,7 +290,8 @@ final class NodeSelector {
         Map<String, Endpoint> members = new HashMap<>();
         addresses.forEach((id, address) -> {
             Endpoint node =
-                    byUrl.computeIfAbsent(scheme() + address, url -> new Endpoint(url, transport));
+                    byUrl.computeIfAbsent(
+                            scheme() + address, url -> new Endpoint(url, transport, cluster));
             if (!seeds.contains(node)) {
                 node.expectCluster(cluster);
             }

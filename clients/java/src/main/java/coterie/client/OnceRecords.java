@@ -9,7 +9,12 @@ import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Where, for how long and in which form the results of calls with a request id are recorded. */
@@ -18,6 +23,7 @@ record OnceRecords(String bucket, Duration ttl) {
     static final OnceRecords DEFAULT = new OnceRecords("coterie-once", Duration.ofDays(1));
 
     private static final byte[] NULL = "null".getBytes(UTF_8);
+    private static final Pattern REQUEST = Pattern.compile(";\\s*request=([0-9a-f]+)");
 
     OnceRecords {
         Objects.requireNonNull(bucket, "the bucket name is null");
@@ -32,21 +38,70 @@ record OnceRecords(String bucket, Duration ttl) {
     }
 
     static String keyOfUpdate(String bucket, String key, String once) {
-        String octets = URLDecoder.decode(KeyText.escapeForPath(key), ISO_8859_1);
+        String octets = octetsOf(key);
         return digest("update\n" + bucket + "\n" + octets.length() + "\n" + octets, once);
+    }
+
+    /** Returns a character for each byte. */
+    private static String octetsOf(String key) {
+        return URLDecoder.decode(KeyText.escapeForPath(key), ISO_8859_1);
+    }
+
+    /** The digest of a transaction's declared keys and description, the same in all clients. */
+    static String digestOfRequest(List<? extends StrongKey<?>> keys, String description) {
+        SortedSet<String> lines = new TreeSet<>();
+        for (StrongKey<?> key : keys) {
+            byte[] bytes = octetsOf(key.key()).getBytes(ISO_8859_1);
+            lines.add(key.bucket().name() + "/" + HexFormat.of().formatHex(bytes) + "\n");
+        }
+        return sha256(
+                String.join("", lines) + "\n",
+                Objects.requireNonNull(description, "the request's description is null"));
+    }
+
+    /** Returns a codec whose content type names the request. */
+    static <R> Codec<R> naming(String requestDigest, Codec<R> codec) {
+        return new Codec<>(
+                codec.contentType() + "; request=" + requestDigest,
+                codec.encoder(),
+                codec.decoder());
+    }
+
+    /** A record that names no request, because 0.10 has written it or it is erased, matches any. */
+    static void requireSameRequest(byte[] record, String requestDigest, String once) {
+        Matcher named = REQUEST.matcher(Objects.requireNonNullElse(StoredTypes.of(record), ""));
+        if (named.find() && !named.group(1).equals(requestDigest)) {
+            throw new CoterieException(
+                    409,
+                    "id-in-use",
+                    "once is '"
+                            + once
+                            + "', but a transaction with other keys or another description has already used that id",
+                    false,
+                    null);
+        }
+    }
+
+    /** Whether the node has erased the recorded value, because its key is deleted or expired. */
+    static boolean isErased(byte[] record) {
+        return "application/vnd.coterie.erased".equals(StoredTypes.of(record));
+    }
+
+    private static String digest(String prefix, String once) {
+        if (Objects.requireNonNull(once, "once is null").isEmpty()) {
+            throw new IllegalArgumentException("once is empty, but must identify the request");
+        }
+        return sha256(prefix, once);
     }
 
     /**
      * @param prefix has a character for each byte
      */
-    private static String digest(String prefix, String once) {
-        if (Objects.requireNonNull(once, "once is null").isEmpty()) {
-            throw new IllegalArgumentException("once is empty, but must identify the request");
-        }
+    private static String sha256(String prefix, String text) {
         try {
             MessageDigest sha = MessageDigest.getInstance("SHA-256");
             sha.update(prefix.getBytes(ISO_8859_1));
-            return HexFormat.of().formatHex(sha.digest(Utf8.encode(once)));
+            return HexFormat.of().formatHex(sha.digest(Utf8.encode(text)));
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);
         }

@@ -1,22 +1,30 @@
 package coterie.client;
 
+import java.io.ByteArrayInputStream;
 import java.net.http.HttpRequest.BodyPublisher;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Flow;
 
 /**
- * Proves that a request which timed out was never sent. The JDK does not report that, but it cannot
- * send the headers without the body's length, for which it asks once it has connected.
+ * The body of one attempt, which knows whether its request was sent. The JDK does not report that,
+ * but it cannot send the headers without the body's length, for which it asks once it has
+ * connected.
  */
 final class RevocableBody implements BodyPublisher {
 
-    private final BodyPublisher body;
+    /** The JDK copies an array all at once, and allocates 32 kB or more for a stream. */
+    private static final int MAX_COPIED_BYTES = 64 * 1024;
+
+    private final byte[] bytes;
+    private final boolean isRead;
     private boolean mayBeSent;
     private boolean isRevoked;
 
-    RevocableBody(BodyPublisher body) {
-        this.body = body;
+    RevocableBody(byte[] bytes, boolean isRead) {
+        this.bytes = bytes;
+        this.isRead = isRead;
     }
 
     /** Returns true if no byte of the request has been sent. Then none will be. */
@@ -25,17 +33,30 @@ final class RevocableBody implements BodyPublisher {
         return isRevoked;
     }
 
-    @Override
-    public synchronized long contentLength() {
-        if (isRevoked) {
-            throw new CancellationException("the request has timed out");
+    /**
+     * Returns the bytes for one transmission. A write gets only one, although the JDK repeats it
+     * after a broken connection if the application sets {@code
+     * jdk.httpclient.enableAllMethodRetry}.
+     */
+    synchronized byte[] beginTransmission() {
+        if (isRevoked || (mayBeSent && !isRead)) {
+            throw new CancellationException("the attempt has ended");
         }
         mayBeSent = true;
-        return body.contentLength();
+        return bytes;
+    }
+
+    @Override
+    public long contentLength() {
+        return beginTransmission().length;
     }
 
     @Override
     public void subscribe(Flow.Subscriber<? super ByteBuffer> subscriber) {
-        body.subscribe(subscriber);
+        BodyPublisher publisher =
+                bytes.length <= MAX_COPIED_BYTES
+                        ? BodyPublishers.ofByteArray(bytes)
+                        : BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(bytes));
+        publisher.subscribe(subscriber);
     }
 }

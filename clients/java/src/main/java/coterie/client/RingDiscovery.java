@@ -30,6 +30,7 @@ final class RingDiscovery {
     private volatile long fetchedAtNanos = System.nanoTime() - MAX_AGE.toNanos();
     private volatile boolean hasFailed;
     private volatile String epoch = "";
+    private boolean mayLeaveUrls;
     private String ringVersion = "";
     private List<List<String>> ring = List.of();
 
@@ -54,6 +55,7 @@ final class RingDiscovery {
                     CompletableFuture.runAsync(this::requireNoProxy, Threads::runCallback)
                             .thenCompose(_ -> nodes.findRegion())
                             .thenCompose(_ -> get("/v1/cluster", authorization))
+                            .thenApplyAsync(this::requireNoTunnel, Threads::runCallback)
                             .thenCompose(cluster ->
                                     fetchRing(cluster, authorization)
                                             .thenRun(() -> publish(cluster)))
@@ -75,6 +77,18 @@ final class RingDiscovery {
                 throw new IllegalStateException(url + " is behind a proxy");
             }
         }
+    }
+
+    /** A tunnel may encrypt or filter the requests. A given member may later leave the cluster. */
+    private JsonNode requireNoTunnel(JsonNode cluster) {
+        mayLeaveUrls =
+                mayLeaveUrls
+                        || nodes.routing().direct() == Routing.Direct.ALWAYS
+                        || AnnouncedAddresses.includeAny(cluster, nodes.givenUrls());
+        if (!mayLeaveUrls) {
+            throw new IllegalStateException("no URL is an address that a member announces");
+        }
+        return cluster;
     }
 
     private CompletableFuture<JsonNode> get(String target, @Nullable String authorization) {

@@ -205,7 +205,7 @@ public final class StrongBucket<T> {
 
     CompletableFuture<Versioned<T>> update(
             String key, Function<Optional<T>, T> change, Executor executor) {
-        rejectRequestId();
+        client.rejectRequestId();
         StrongBucket<T> exact = new StrongBucket<>(client, name, codec.forUpdate(), expiry);
         return RetryPauses.retryConflicts(() ->
                 Cancellation.readThenWrite(
@@ -228,7 +228,7 @@ public final class StrongBucket<T> {
     /**
      * Like {@link #update(String, Function)}, but a call that repeats the key and the id changes
      * nothing, and returns the first call's result. That holds for {@linkplain Coterie#withOnceTtl
-     * a day}, through any client.
+     * a day}. Once the key is deleted or has expired, that result has no value.
      *
      * @param once any id of the request
      */
@@ -243,10 +243,13 @@ public final class StrongBucket<T> {
         StrongKey<T> record = client.onceRecord(OnceRecords.keyOfUpdate(name, key, once), codec);
         Function<TransactionScope, Optional<Versioned<T>>> body =
                 tx -> {
-                    Versioned<byte[]> first = tx.stored(record);
+                    Versioned<byte[]> first = tx.recorded(record);
                     if (first.value().isPresent()) {
+                        byte[] bytes = first.value().get();
                         return Optional.of(
-                                codec.forUpdate().read(key, first.value().get(), first.version()));
+                                OnceRecords.isErased(bytes)
+                                        ? new Versioned<>(key, Optional.empty(), null)
+                                        : codec.forUpdate().read(key, bytes, first.version()));
                     }
                     T value = change.apply(tx.get(target));
                     byte[] bytes = codec.encode(value);
@@ -264,8 +267,8 @@ public final class StrongBucket<T> {
                 });
     }
 
-    void rejectRequestId() {
-        client.rejectRequestId();
+    Coterie client() {
+        return client;
     }
 
     /**

@@ -22,7 +22,7 @@ final class Threads {
 
     static final int MAX_CALLBACK_THREADS = 512;
 
-    /** Runs requests, whose number {@link Transport} limits, and probes. */
+    /** Runs requests, whose number {@link Transport} limits, their blocking steps, and probes. */
     static final Executor REQUESTS =
             new ThreadPoolExecutor(
                     0,
@@ -53,7 +53,7 @@ final class Threads {
      * Runs the internal tasks of the JDK's HTTPS clients. Its queue stays short, because each
      * connection has only a few tasks.
      */
-    static final Executor HTTP = httpPool();
+    static final Executor HTTP = fixedPool("coterie-http", PARALLELISM);
 
     private static final ScheduledThreadPoolExecutor TIMER = timer();
 
@@ -72,15 +72,15 @@ final class Threads {
         };
     }
 
-    private static ThreadPoolExecutor httpPool() {
+    static ThreadPoolExecutor fixedPool(String name, int threads) {
         ThreadPoolExecutor pool =
                 new ThreadPoolExecutor(
-                        PARALLELISM,
-                        PARALLELISM,
+                        threads,
+                        threads,
                         IDLE_SECONDS,
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(),
-                        daemonFactory("coterie-http"));
+                        daemonFactory(name));
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A set of changes to strong keys that commit atomically, provided that no key has changed since it
- * was read. Not thread-safe.
+ * was read. The commit has the options of all its buckets, such as a fence. Not thread-safe.
  */
 public final class Transaction {
 
-    private final Coterie client;
+    private Coterie client;
     private final String id = UUID.randomUUID().toString();
     private final ObjectNode document = DocumentCodec.JSON.createObjectNode();
     private int commitAttempts;
@@ -55,6 +55,7 @@ public final class Transaction {
     }
 
     ObjectNode addEntry(StrongBucket<?> bucket, Versioned<?> previous) {
+        client = client.including(bucket.client());
         ObjectNode entry = bucket.newJsonEntry(previous.key());
         document.withArray("keys").add(entry);
         return previous.expectedVersion() == null

@@ -63,7 +63,9 @@ public final class TransactionScope {
         }
     }
 
-    private final Coterie client;
+    /** Has the options of every bucket that was used so far, such as a fence. */
+    private volatile Coterie client;
+
     private final Set<StrongKey<?>> used = new HashSet<>();
     private final Map<StrongKey<?>, Read> readSet = new LinkedHashMap<>();
     private final Map<StrongKey<?>, Write> writeSet = new LinkedHashMap<>();
@@ -73,7 +75,9 @@ public final class TransactionScope {
 
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private int requests;
+    private int pendingReads;
     private boolean isOpen = true;
+    private boolean hasReturned;
 
     /** Fails the attempt, even if the function catches it. */
     private @Nullable RuntimeException failure;
@@ -94,15 +98,24 @@ public final class TransactionScope {
             boolean hasRecord,
             Executor executor,
             Function<TransactionScope, Optional<R>> body) {
-        client.rejectRequestId();
+        Coterie view = including(client, declared);
         List<StrongKey<?>> keys = List.copyOf(new LinkedHashSet<>(declared));
         Supplier<CompletableFuture<Outcome<R>>> attempts =
                 () ->
                         RetryPauses.retryConflicts(
-                                () -> new TransactionScope(client).attempt(keys, executor, body));
+                                () -> new TransactionScope(view).attempt(keys, executor, body));
         return hasRecord
                 ? RetryPauses.restartAfterOutages(attempts, Outcome::orFailure)
                 : Cancellation.compose(attempts.get(), Outcome::orFailure);
+    }
+
+    private static Coterie including(Coterie client, List<? extends StrongKey<?>> keys) {
+        Coterie view = client;
+        for (StrongKey<?> key : keys) {
+            view = view.including(key.bucket().client());
+        }
+        view.rejectRequestId();
+        return view;
     }
 
     /** Like {@link #run}, but returns the recorded result if the id has one. */
@@ -110,10 +123,14 @@ public final class TransactionScope {
             Coterie client,
             List<? extends StrongKey<?>> declared,
             String once,
+            String description,
             Codec<R> codec,
             Executor executor,
             Function<TransactionScope, Optional<R>> body) {
-        StrongKey<R> record = client.onceRecord(OnceRecords.keyOfTransaction(once), codec);
+        String request = OnceRecords.digestOfRequest(declared, description);
+        StrongKey<R> record =
+                client.onceRecord(
+                        OnceRecords.keyOfTransaction(once), OnceRecords.naming(request, codec));
         List<StrongKey<?>> keys = new ArrayList<>(List.of(record));
         keys.addAll(declared);
         return run(
@@ -122,8 +139,9 @@ public final class TransactionScope {
                 true,
                 executor,
                 tx -> {
-                    Optional<byte[]> recorded = tx.stored(record).value();
+                    Optional<byte[]> recorded = tx.recorded(record).value();
                     if (recorded.isPresent()) {
+                        OnceRecords.requireSameRequest(recorded.get(), request, once);
                         return Optional.ofNullable(OnceRecords.decodeResult(codec, recorded.get()));
                     }
                     Optional<R> result = body.apply(tx);
@@ -144,22 +162,21 @@ public final class TransactionScope {
                         reads -> {
                             remember(reads);
                             Outcome<R> outcome = outcomeOf(body);
-                            return () ->
-                                    Cancellation.map(
-                                            finish(outcome.thrown() == null), outcome::withVersion);
+                            return () -> Cancellation.map(finish(), outcome::withVersion);
                         });
         Cancellation.propagate(attempt, ended);
         return attempt;
     }
 
     private <R> Outcome<R> outcomeOf(Function<TransactionScope, Optional<R>> body) {
+        Outcome<R> outcome;
         try {
-            return new Outcome<>(body.apply(this), null, null);
+            outcome = new Outcome<>(body.apply(this), null, null);
         } catch (Throwable thrown) {
-            return new Outcome<>(Optional.empty(), thrown, null);
-        } finally {
-            close();
+            outcome = new Outcome<>(Optional.empty(), thrown, null);
         }
+        close(outcome.thrown() == null);
+        return outcome;
     }
 
     /**
@@ -167,7 +184,7 @@ public final class TransactionScope {
      * declared nor written waits for a read.
      */
     public <T> Optional<T> get(StrongKey<T> key) {
-        if (!use(key)) {
+        if (needsRead(key)) {
             awaitRead(key);
         }
         return decode(key);
@@ -196,15 +213,36 @@ public final class TransactionScope {
         expiries.put(key, WriteExpiry.BUCKET_DEFAULT);
     }
 
+    /** What was read for the record of once. One that exists is final, so it needs no check. */
+    synchronized Versioned<byte[]> recorded(StrongKey<?> record) {
+        Versioned<byte[]> read = stored(record);
+        if (read.value().isPresent()) {
+            readSet.remove(record);
+        }
+        return read;
+    }
+
     /** What was read for a key. */
-    synchronized Versioned<byte[]> stored(StrongKey<?> key) {
+    private synchronized Versioned<byte[]> stored(StrongKey<?> key) {
         return Objects.requireNonNull(readSet.get(key)).stored();
     }
 
-    /** Counts a key towards the limit, and returns whether its value is known. */
-    private synchronized boolean use(StrongKey<?> key) {
+    /** If so, {@link #awaitRead} must follow. */
+    private synchronized boolean needsRead(StrongKey<?> key) {
+        use(key);
+        boolean isKnown = readSet.containsKey(key) || writeSet.containsKey(key);
+        pendingReads += isKnown ? 0 : 1;
+        return !isKnown;
+    }
+
+    /** Takes over the options of a key's bucket, and counts the key towards the limit. */
+    private synchronized void use(StrongKey<?> key) {
         requireOpen();
-        key.bucket().rejectRequestId();
+        try {
+            client = including(client, List.of(key));
+        } catch (IllegalArgumentException e) {
+            throw fail(e);
+        }
         if (used.size() == MAX_KEYS && !used.contains(key)) {
             throw fail(
                     new IllegalArgumentException(
@@ -213,7 +251,6 @@ public final class TransactionScope {
                                     + " keys, including the record of once"));
         }
         used.add(key);
-        return readSet.containsKey(key) || writeSet.containsKey(key);
     }
 
     private synchronized <T> Optional<T> decode(StrongKey<T> key) {
@@ -242,7 +279,13 @@ public final class TransactionScope {
             throw fail(e.asNotApplied());
         } catch (RuntimeException e) {
             throw fail(e);
+        } finally {
+            endRead();
         }
+    }
+
+    private synchronized void endRead() {
+        pendingReads--;
     }
 
     /** Of concurrent reads of a key, the first one counts. */
@@ -261,12 +304,27 @@ public final class TransactionScope {
 
     private synchronized void requireOpen() {
         if (!isOpen) {
-            throw new IllegalStateException("the transaction's function has already returned");
+            throw onUnfinishedWork();
         }
     }
 
-    private synchronized void close() {
+    private synchronized void close(boolean returns) {
         isOpen = false;
+        hasReturned = returns;
+        if (pendingReads > 0) {
+            var _ = onUnfinishedWork();
+        }
+    }
+
+    /** A commit would lack the writes of a task that the function has not waited for. */
+    private IllegalStateException onUnfinishedWork() {
+        IllegalStateException error =
+                new IllegalStateException(
+                        "the transaction's function has already returned, but must wait for all its reads and writes");
+        if (hasReturned && failure == null) {
+            failure = error;
+        }
+        return error;
     }
 
     /** Reads a single key without a snapshot, which takes two rounds and may hold the key. */
@@ -305,15 +363,20 @@ public final class TransactionScope {
     }
 
     /**
-     * Returns the version of the commit, if there is one. Fails with {@code precondition-failed} if
-     * the function has seen values that are no longer current.
+     * Returns the version of the writes, if there are any. Fails with {@code precondition-failed}
+     * if the function has seen values that are no longer current.
      */
-    private synchronized CompletableFuture<Optional<String>> finish(boolean hasReturned) {
+    private synchronized CompletableFuture<Optional<String>> finish() {
         RuntimeException cause = failure;
-        if (hasReturned && cause == null && !writeSet.isEmpty()) {
+        // Only a commit carries the fence, so it is needed even for keys that were only read.
+        boolean needsCommit = !writeSet.isEmpty() || (client.isFenced() && !readSet.isEmpty());
+        if (hasReturned && cause == null && needsCommit) {
+            boolean writes = !writeSet.isEmpty();
             List<StrongKey<?>> unread = new ArrayList<>(writeSet.keySet());
             unread.removeIf(readSet::containsKey);
-            return Cancellation.map(Cancellation.compose(read(unread), this::commit), Optional::of);
+            return Cancellation.map(
+                    Cancellation.compose(read(unread), this::commit),
+                    version -> writes ? Optional.of(version) : Optional.empty());
         }
         return Cancellation.map(
                 read(requests > 1 ? List.copyOf(readSet.keySet()) : List.of()),
@@ -338,6 +401,9 @@ public final class TransactionScope {
     }
 
     private synchronized CompletableFuture<String> commit(Map<StrongKey<?>, Read> lastReads) {
+        if (failure != null) {
+            throw failure;
+        }
         // The function has not seen these values, so its writes do not keep their content types.
         lastReads.forEach((key, read) -> readSet.put(key, read.withoutContent()));
         Transaction transaction = client.transaction();

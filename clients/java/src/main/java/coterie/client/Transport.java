@@ -1,11 +1,6 @@
 package coterie.client;
 
-import java.io.IOException;
-import java.io.InputStream;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
@@ -14,7 +9,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +21,9 @@ final class Transport {
 
     static final int MAX_QUEUED = 100_000;
 
-    private final HttpClient http;
+    final HttpClient http;
+    final MemberConnections members;
+
     private final int maxConnections;
     private final int maxAccepted;
     private final Semaphore capacity;
@@ -86,6 +82,7 @@ final class Transport {
 
     Transport(HttpClient http, int maxConnections) {
         this.http = http;
+        this.members = new MemberConnections(http.sslContext());
         this.maxAccepted = (int) Math.min(Integer.MAX_VALUE, (long) MAX_QUEUED + maxConnections);
         this.capacity = new Semaphore(maxAccepted);
         this.maxConnections = maxConnections;
@@ -190,9 +187,14 @@ final class Transport {
         if (next != null) {
             servedPosition.accumulateAndGet(next.position, Math::max);
         } else if (--usedConnections == 0 && isClosed) {
-            HttpClients.release(http);
+            closeConnections();
         }
         return next;
+    }
+
+    private void closeConnections() {
+        HttpClients.release(http);
+        members.close();
     }
 
     private void startWorker(Queued first) {
@@ -216,23 +218,6 @@ final class Transport {
         if (queued.needsConnection) {
             queue.add(queued);
         }
-    }
-
-    /** See {@link Exchange}. */
-    Exchange send(
-            HttpRequest request,
-            Duration timeout,
-            Duration connectTimeout,
-            boolean isStreamed,
-            CompletableFuture<Void> abort) {
-        return new Exchange(http, request, timeout, connectTimeout, isStreamed, abort);
-    }
-
-    /** Exchanges a health check. */
-    HttpResponse<InputStream> probe(
-            HttpRequest request, Duration timeout, CompletableFuture<Void> abort)
-            throws IOException, TimeoutException, InterruptedException {
-        return send(request, timeout, timeout, false, abort).await();
     }
 
     boolean isClosed() {
@@ -269,7 +254,7 @@ final class Transport {
             drain.start();
         }
         if (usedConnections == 0) {
-            HttpClients.release(http);
+            closeConnections();
         }
         waits.forEach(Transport::fail);
     }

@@ -62,6 +62,7 @@ class ClientDispatchTest {
     private static void respond(HttpExchange exchange, int status, String body) throws IOException {
         byte[] bytes = body.replace('\'', '"').getBytes(UTF_8);
         exchange.getRequestBody().readAllBytes();
+        exchange.getResponseHeaders().set("Coterie-Cluster", "c");
         exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);
         exchange.getResponseBody().write(bytes);
         exchange.close();

@@ -64,7 +64,7 @@ class LongPollTest {
         try (Socket socket = accept(target)) {
             socket.getOutputStream()
                     .write(
-                            ("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: "
+                            ("HTTP/1.1 200 OK\r\nCoterie-Cluster: c\r\nConnection: close\r\nContent-Length: "
                                             + body.length()
                                             + "\r\n\r\n"
                                             + body)

@@ -3,12 +3,14 @@ package coterie.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
@@ -27,13 +29,20 @@ class MemberRoutingTest {
     private BlockingBucket<String> bucket;
 
     MemberRoutingTest() throws IOException {
-        given.documents.put(
-                "/v1/cluster",
-                "{'cluster':'c','members':[{'id':'n2','region':'home','http':'"
-                        + member.address()
-                        + "'}]}");
+        announce(given.address());
         given.documents.put(
                 "/v1/cluster/ring", "{'epoch':1,'partitions':[{'preferenceList':['n2']}]}");
+    }
+
+    /** Sets the address of the member behind the given URL. */
+    private void announce(String address) {
+        given.documents.put(
+                "/v1/cluster",
+                """
+                {'cluster':'c','self':'n1','members':[{'id':'n1','region':'home','http':'%s'},
+                                                      {'id':'n2','region':'home','http':'%s'}]}\
+                """
+                        .formatted(address, member.address()));
     }
 
     private void connect(Coterie.Builder builder) {
@@ -62,7 +71,7 @@ class MemberRoutingTest {
     @ValueSource(booleans = {true, false})
     void aDiscoveredAddressGetsTheTokenOnlyIfItConfirmsTheCluster(boolean confirms) {
         if (!confirms) {
-            member.headers.clear();
+            member.headers.put("Coterie-Cluster", "other");
         }
         connect(Coterie.builder(given.url()));
         writeUntil(() -> member.count(confirms ? "PUT" : "/health/") > 0);
@@ -70,10 +79,77 @@ class MemberRoutingTest {
         assertThat(member.count("PUT") + shareOfTwentyWrites(member) > 0).isEqualTo(confirms);
         assertThat(member.received)
                 .allSatisfy(request -> {
-                    assertThat(request.headers().getFirst("Coterie-Cluster")).isEqualTo("c");
+                    assertThat(request.headers().getFirst("Coterie-Cluster"))
+                            .isEqualTo(request.line().endsWith("/health/live") ? null : "c");
                     assertThat(request.headers().containsKey("Authorization"))
                             .isEqualTo(request.line().contains("/v1/"));
                 });
+    }
+
+    @Test
+    void aProgramThatTakesAMembersAddressGetsNeitherTheTokenNorAWrite() throws IOException {
+        connectAndDiscover(5);
+        int port = member.port();
+        member.close();
+        try (MockNode stranger = new MockNode(port)) {
+            stranger.headers.remove("Coterie-Cluster");
+
+            assertThat(shareOfTwentyWrites(given)).isEqualTo(20);
+            writeUntil(() -> !stranger.received.isEmpty());
+
+            assertThat(stranger.received).allMatch(each -> each.line().equals("GET /health/live"));
+            assertThat(stranger.valuesOf("Authorization")).isEmpty();
+        }
+    }
+
+    @Test
+    void aConnectionToAMemberIsConfirmedOnlyOnce() {
+        connectAndDiscover(1);
+        while (member.count("PUT") < 50) {
+            bucket.add("k", "v");
+        }
+        // A probe that runs beside a write needs a connection of its own.
+        assertThat(member.count("/health/live")).isBetween(1L, 1 + member.count("/health/ready"));
+    }
+
+    @Test
+    void aMemberWithOversizedHeadersIsLeft() {
+        connectAndDiscover(5);
+        member.headers.put("Padding", "x".repeat(MemberConnection.MAX_HEADER_BYTES));
+        member.documents.put("/v1/kv/b/k", "member");
+        given.documents.put("/v1/kv/b/k", "given");
+        while (member.count("GET /v1/kv/") == 0) {
+            assertThat(bucket.get("k").value()).contains("given");
+        }
+    }
+
+    @Test
+    void aUrlIsAMembersOnlyWithItsPortAndHost() throws IOException {
+        JsonNode cluster =
+                DocumentCodec.JSON.readTree(
+                        """
+                        {"self":"n1","members":[{"id":"n1","http":"127.0.0.1:8101"},
+                                                {"id":"n2","http":"db_2:80"}, {"id":"n3"}]}
+                        """);
+        assertThat(List.of("http://127.0.0.1:8101", "https://localhost:8101", "http://DB_2"))
+                .allMatch(url ->
+                        AnnouncedAddresses.includeAny(cluster, List.of("http://[::2]", url)));
+        assertThat(List.of("http://127.0.0.1:9000", "http://127.0.0.2:8101", "https://db_2"))
+                .noneMatch(url -> AnnouncedAddresses.includeAny(cluster, List.of(url)));
+    }
+
+    @Test
+    void aClientLeavesATunnelOnlyIfItIsToldTo() {
+        announce("127.0.0.1:1");
+        connect(Coterie.builder(given.url()));
+        writeUntil(() -> given.count("/v1/cluster") > 0);
+        assertThat(shareOfTwentyWrites(given)).isEqualTo(20);
+        assertThat(given.count("/v1/cluster/ring")).isZero();
+        assertThat(member.received).isEmpty();
+        client.close();
+
+        connect(Coterie.builder(given.url()).directRouting(true));
+        writeUntil(() -> member.count("PUT") > 0);
     }
 
     @ParameterizedTest
@@ -136,13 +212,6 @@ class MemberRoutingTest {
 
     @Test
     void aSmallBatchIsNotSplitIfOneNodeHasAllItsKeys() {
-        given.documents.put(
-                "/v1/cluster",
-                """
-                {'cluster':'c','members':[{'id':'n1','region':'home','http':'%s'},
-                                          {'id':'n2','region':'home','http':'%s'}]}\
-                """
-                        .formatted(given.address(), member.address()));
         given.documents.put(
                 "/v1/cluster/ring",
                 "{'epoch':1,'partitions':[{'preferenceList':['n1','n2']},{'preferenceList':['n2','n1']}]}");

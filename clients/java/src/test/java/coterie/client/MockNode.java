@@ -32,7 +32,14 @@ final class MockNode implements AutoCloseable {
     final Map<String, String> documents =
             new ConcurrentHashMap<>(Map.of("/v1/buckets/b", "{'conflict':'siblings'}"));
     final Map<String, String> headers =
-            new ConcurrentHashMap<>(Map.of("Coterie-Region", "home", "Coterie-Context", "seen"));
+            new ConcurrentHashMap<>(
+                    Map.of(
+                            "Coterie-Cluster",
+                            "c",
+                            "Coterie-Region",
+                            "home",
+                            "Coterie-Context",
+                            "seen"));
     final CompletableFuture<Void> resumed = new CompletableFuture<>();
 
     /** The next responses about keys, batches, feeds and locks: "drop", "hold" or "STATUS BODY". */
@@ -43,17 +50,26 @@ final class MockNode implements AutoCloseable {
     volatile Predicate<String> drops = line -> false;
 
     private final ExecutorService handlers = Executors.newCachedThreadPool();
-    private final HttpServer server =
-            HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    private final HttpServer server;
 
     MockNode() throws IOException {
+        this(0);
+    }
+
+    MockNode(int port) throws IOException {
+        server =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
         server.setExecutor(handlers);
         server.createContext("/", this::serve);
         server.start();
     }
 
     String address() {
-        return "127.0.0.1:" + server.getAddress().getPort();
+        return "127.0.0.1:" + port();
+    }
+
+    int port() {
+        return server.getAddress().getPort();
     }
 
     String url() {

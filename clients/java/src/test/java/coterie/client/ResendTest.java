@@ -181,7 +181,10 @@ class ResendTest {
                             case "add" -> bucket.withClient(view).add("k", "v");
                             case "map" ->
                                     view.maps("b").update("k", map -> map.enable("a").once("id"));
-                            case "batch" -> view.batch().add(bucket, "k", "v").sendOrFail();
+                            case "batch" ->
+                                    view.batch()
+                                            .add(bucket.withClient(view), "k", "v")
+                                            .sendOrFail();
                             default ->
                                     view.send(
                                             bucket.request("POST", "k")

@@ -53,12 +53,14 @@ class RetriesTest {
         String[] words =
                 Objects.requireNonNullElse(scriptedResponses.poll(), "200 fine").split(" ", -1);
         if (words[0].equals("stalls")) {
+            exchange.getResponseHeaders().set("Coterie-Cluster", "c");
             exchange.sendResponseHeaders(200, 9);
             exchange.getResponseBody().flush();
             return;
         }
         if (!words[0].equals("breaks")) {
             String outcome = words.length > 2 ? ",\"outcome\":\"" + words[2] + "\"" : "";
+            exchange.getResponseHeaders().set("Coterie-Cluster", "c");
             exchange.sendResponseHeaders(Integer.parseInt(words[0]), 0);
             exchange.getResponseBody()
                     .write(

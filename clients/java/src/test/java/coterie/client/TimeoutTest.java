@@ -13,6 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The timeout bounds the queue and connecting, and a request that was not sent is not applied. */
 class TimeoutTest {
@@ -40,6 +42,23 @@ class TimeoutTest {
             node.resumed.complete(null);
             held.join();
             client.send(Request.of("GET", "/")).join();
+        }
+        assertThat(node.count("POST")).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"silent.test", "silent_compose.test"})
+    void aSilentNameServerDelaysNeitherATimeoutNorAnotherClient(String host) {
+        SlowNames.LOOKUPS.put(host, node.resumed::join);
+        String named = "http://" + host + ":" + node.port();
+        try (Coterie alone = Coterie.builder(named).attempts(1).build()) {
+            assertNotApplied(alone, "no connection in time");
+            try (Coterie other = node.builder().timeout(Duration.ofDays(1)).build()) {
+                other.send(Request.of("GET", "/")).join();
+            }
+
+            node.resumed.complete(null);
+            alone.withTimeout(Duration.ofDays(1)).send(Request.of("GET", "/")).join();
         }
         assertThat(node.count("POST")).isZero();
     }

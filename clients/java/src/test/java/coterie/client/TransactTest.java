@@ -1,7 +1,9 @@
 package coterie.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import java.io.IOException;
@@ -108,6 +110,87 @@ class TransactTest {
         assertThat(isSame.join()).isTrue();
     }
 
+    @Test
+    void aFunctionThatLeavesAReadBehindWritesNothing() {
+        node.respondWith("hold");
+
+        assertThatThrownBy(() ->
+                        client.transact(
+                                List.of(),
+                                tx -> {
+                                    var _ =
+                                            CompletableFuture.runAsync(
+                                                    () -> add(tx), Threads::runCallback);
+                                    assertThatCode(() -> node.awaitCount("/b/a", 1))
+                                            .doesNotThrowAnyException();
+                                    tx.put(bank.key("order"), 1);
+                                }))
+                .hasMessageContaining("must wait for all its reads");
+        assertThat(methods()).isEqualTo("GET");
+    }
+
+    private StrongBucket<String> bucketWith(String header, String value) {
+        return client.async().with(header, value).strongBucket("b", Codec.TEXT);
+    }
+
+    @Test
+    void aTransactionHasTheOptionsOfItsBuckets() {
+        node.respondWith("200 {'version':'2'}", "200 a", "200 {'version':'2'}");
+        StrongBucket<String> fenced = bucketWith("Coterie-Fence", "audit=1");
+
+        client.async()
+                .transaction()
+                .check(fenced, new Versioned<>("k", Optional.empty(), null))
+                .commit()
+                .join();
+        // The two are equal keys.
+        client.transact(List.of(bank.key("k"), fenced.key("k")), _ -> {});
+
+        assertThat(node.valuesOf("Coterie-Fence")).containsExactly("audit=1", "audit=1");
+    }
+
+    @Test
+    void optionsThatCannotAllActFailTheCall() {
+        StrongBucket<String> first = bucketWith("X-Tenant", "a");
+        StrongBucket<String> second = bucketWith("x-tenant", "b");
+
+        assertThatThrownBy(() ->
+                        client.transact(
+                                List.of(),
+                                tx -> {
+                                    tx.put(first.key("k"), "");
+                                    var _ = catchThrowable(() -> tx.delete(second.key("other")));
+                                }))
+                .hasMessageContaining("different values of x-tenant");
+        try (Coterie other = node.builder().build()) {
+            assertThatThrownBy(() -> other.transact(List.of(first.key("k")), _ -> {}))
+                    .hasMessageContaining("another client");
+            assertThatThrownBy(() -> client.batch().get(other.maps("b"), "k"))
+                    .hasMessageContaining("another client");
+        }
+        assertThat(node.received).isEmpty();
+    }
+
+    @Test
+    void aBatchSendsEachRequestWithTheOptionsOfItsBucket() {
+        node.documents.put("/v1/batch", "{'status':204}\n".repeat(2));
+        try (Coterie base = node.builder().token("base").build()) {
+            Batch batch = base.with(Options.DEFAULT.r(1)).batch();
+            for (String key : List.of("a", "b")) {
+                batch.add(base.bucket("b", Codec.TEXT), key, "")
+                        .add(
+                                base.with("Authorization", "Bearer view").bucket("c", Codec.TEXT),
+                                key,
+                                "");
+            }
+            batch.sendOrFail().join();
+        }
+
+        assertThat(node.valuesOf("Authorization"))
+                .containsExactlyInAnyOrder("Bearer base", "Bearer view");
+        assertThat(node.valuesOf("Coterie-R")).containsExactly("1", "1");
+    }
+
     private Function<TransactionScope, Integer> fillingQuietly(int keys) {
         return tx -> {
             try {
@@ -176,6 +259,12 @@ class TransactTest {
                         assertThatThrownBy(call)
                                 .isInstanceOf(IllegalArgumentException.class)
                                 .hasMessageContaining("once"));
+        assertThat(
+                        List.<ThrowingCallable>of(
+                                () -> client.transact(null, Integer.class, this::add),
+                                () -> bank.update("k", null, old -> 1),
+                                () -> client.maps("b").update("k", map -> map.once(null))))
+                .allSatisfy(call -> assertThatThrownBy(call).hasMessage("once is null"));
         assertThatThrownBy(() -> bank.update("k", "\ud800", old -> 1))
                 .hasMessageContaining("surrogate");
         assertThatThrownBy(() -> client.async().withOnceTtl(Duration.ofMinutes(59)))

@@ -224,6 +224,7 @@ class LockCommandTest {
                         : mockResponses.getOrDefault("second " + method, first);
         byte[] bytes = response.substring(4).replace('\'', '"').getBytes(StandardCharsets.UTF_8);
         int status = Integer.parseInt(response.substring(0, 3));
+        exchange.getResponseHeaders().set("Coterie-Cluster", "c");
         exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);
         exchange.getResponseBody().write(bytes);
         exchange.close();

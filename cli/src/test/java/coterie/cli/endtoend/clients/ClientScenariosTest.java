@@ -278,6 +278,7 @@ class ClientScenariosTest {
                 "transport.js",
                 "endings.js",
                 "memory.js",
+                "names.js",
                 "resends.js",
                 "routing.js",
                 "waiting.js"

@@ -87,6 +87,11 @@ final class JavaDriver implements AutoCloseable {
             return result instanceof String || result instanceof Boolean
                     ? result.toString()
                     : success(result);
+        } catch (IllegalArgumentException e) {
+            if (!e.getMessage().contains("Coterie-Fence")) {
+                throw e;
+            }
+            return "invalid fence";
         } catch (CompletionException e) {
             System.err.println(step + " " + e.getCause());
             return switch (e.getCause()) {
@@ -109,7 +114,7 @@ final class JavaDriver implements AutoCloseable {
                     case 0, 429, 502, 503, 504 -> "Unavailable";
                     case 401, 403 -> "Access";
                     case 409 -> "Conflict";
-                    case 412 -> "PreconditionFailed";
+                    case 412 -> error.code().equals("http-412") ? "Coterie" : "PreconditionFailed";
                     default -> "Coterie";
                 };
         return type + "Error " + error.code() + (error.mayHaveApplied() ? " unknown" : "");
@@ -180,7 +185,13 @@ final class JavaDriver implements AutoCloseable {
                         default -> options;
                     };
         }
+        if (settings.containsKey("once")) {
+            client = client.withOnceBucket(settings.get("once"));
+        }
         view = client.with(options);
+        if (settings.containsKey("fence")) {
+            view = view.with("Coterie-Fence", settings.get("fence"));
+        }
         lists =
                 view.bucket(
                         name,
@@ -264,7 +275,7 @@ final class JavaDriver implements AutoCloseable {
             case "batch" -> batch(Stream.concat(Stream.of(key), words.stream()).toList());
             case "batch-again" -> outcomes(batch.send().join(), result -> outcome("", result));
             case "new-batch" -> {
-                batch = view.batch();
+                batch = client.batch();
                 yield batch;
             }
             case "queue" -> queue(Stream.concat(Stream.of(key), words.stream()).toList());
@@ -287,6 +298,23 @@ final class JavaDriver implements AutoCloseable {
                 var keys = List.of(strong.key(key), strong.key(words.removeFirst()));
                 yield each(words, item -> appendToAll(keys, item));
             }
+            case "transact-get" ->
+                    client.transact(tx -> tx.get(strong.key(key)).map(JavaDriver::sorted))
+                            .join()
+                            .orElse("missing");
+            case "transact-put" ->
+                    client.transact(List.of(), tx -> tx.put(strong.key(key), words)).join();
+            // ID DESCRIPTION RESULT KEY…, where "-" is no description
+            case "transact-once" ->
+                    client.transact(
+                                    words.stream().skip(2).map(strong::key).toList(),
+                                    key,
+                                    words.getFirst().replace("-", ""),
+                                    Codec.json(String.class),
+                                    _ -> words.get(1))
+                            .thenApply(result -> result == null ? "nothing" : result)
+                            .join();
+            case "update-once" -> see(strong.update(key, words.removeFirst(), _ -> words).join());
             case "properties" -> retention(client.properties(key));
             case "enable-feed" ->
                     retention(client.updateProperties(key, PropertyChanges.NONE.changeFeed(HOUR)));
@@ -354,7 +382,7 @@ final class JavaDriver implements AutoCloseable {
             case "strong-changes" -> strong.changes(ChangePage.START, waiting);
             case "lock" -> client.lock(key).ttl(Duration.ofMinutes(1)).waitUpTo(HOUR).acquire();
             case "batch" -> {
-                batch = view.batch().update(maps, key, map -> map.increment("n", 1).once());
+                batch = client.batch().update(maps, key, map -> map.increment("n", 1).once());
                 yield batch.sendOrFail();
             }
             case "flush" -> batch.flush();
@@ -363,7 +391,7 @@ final class JavaDriver implements AutoCloseable {
     }
 
     private String batch(List<String> requests) {
-        batch = view.batch();
+        batch = client.batch();
         Iterator<Batch.Result> results = queue(requests).send().join().iterator();
         return commas(requests.stream().map(request -> outcome(request, results.next())));
     }

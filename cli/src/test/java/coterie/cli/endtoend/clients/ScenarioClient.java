@@ -155,8 +155,9 @@ final class ScenarioClient implements AutoCloseable {
     }
 
     private String store(String[] words) {
+        String text = words.length > 3 ? words[3] : "";
         byte[] body =
-                URLDecoder.decode(new String(words[3].getBytes(UTF_8), ISO_8859_1), ISO_8859_1)
+                URLDecoder.decode(new String(text.getBytes(UTF_8), ISO_8859_1), ISO_8859_1)
                         .getBytes(ISO_8859_1);
         send(Request.of("PUT", path(words[0], words[1])).withBody(words[2], body));
         return "ok";

@@ -179,6 +179,7 @@ final class ScriptedNodes {
         if (frozen.contains(node)) {
             return;
         }
+        request.response().putHeader("Coterie-Cluster", "0123456789abcdef");
         String state = health.getOrDefault(node, "healthy");
         if (!state.equals("healthy") || path.equals("/health/ready")) {
             request.response().putHeader("Coterie-Health", state);
@@ -216,6 +217,20 @@ final class ScriptedNodes {
     private void play(String response, String node, HttpServerRequest request) {
         switch (response) {
             case "ok" -> succeed(request);
+            case "no-content" -> respond(request, 204, "");
+            case "absent" -> {
+                request.response().putHeader("Coterie-Coordinator", "n1");
+                problem(request, 404, "not-found", "not-applied");
+            }
+            case "changed" -> problem(request, 412, "precondition-failed", "not-applied");
+            case "foreign" -> request.response().headers().remove("Coterie-Cluster");
+            case "0.10", "0.10-204" -> {
+                play("foreign", node, request);
+                request.response().putHeader("Cache-Control", "no-store");
+                if (response.equals("0.10")) {
+                    request.response().putHeader("Cross-Origin-Resource-Policy", "same-origin");
+                }
+            }
             case "grant" ->
                     grantLock(
                             request, new JsonObject(requests.getLast().body()).getString("owner"));
@@ -270,6 +285,7 @@ final class ScriptedNodes {
             case String lines when lines.startsWith("lines:") ->
                     respondToBatch(request, Stream.of(lines.split("[:,]", -1)).skip(1));
             default -> {
+                play("foreign", node, request);
                 request.response().putHeader("Location", "/health/ready");
                 respond(request, Integer.parseInt(response), "<html>");
             }

@@ -31,6 +31,9 @@ public final class FailureText {
     private FailureText() {}
 
     public static String of(String url, Throwable failure) {
+        if (failure instanceof ForeignResponseException) {
+            return String.valueOf(failure.getMessage());
+        }
         if (causedBy(failure, UnresolvedAddressException.class)
                 || causedBy(failure, UnknownHostException.class)) {
             return "unknown host";
