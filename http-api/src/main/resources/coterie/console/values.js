@@ -157,18 +157,30 @@ async function keptExpiry(bucket, key, sources) {
 export async function writeKey(bucket, key, keyState, value, ttl = "") {
   /** @type {Record<string, string>} */
   const headers = {};
+  const replaced = keyState.values.filter((sibling) => sibling.bytes);
+  const sources = value?.dot ? [value] : replaced;
   if (value?.bytes) {
-    const sources = value.dot ? [value] : keyState.values.filter((sibling) => sibling.bytes);
-    Object.assign(headers, ttl ? { "Coterie-TTL": ttl } : await keptExpiry(bucket, key, sources));
     headers["Content-Type"] = value.type;
     // A new key has no context, and the bucket's default could then replace a value that was never displayed.
     if (!bucket.strong) headers["Coterie-Overwrite"] = "false";
   }
   if (keyState.context) headers["Coterie-Context"] = keyState.context;
   if (bucket.strong) headers[keyState.version ? "If-Match" : "If-None-Match"] = keyState.version ?? "*";
-  return sendChecked(pathOf(bucket, key), {
-    method: value?.bytes ? "PUT" : "DELETE",
-    headers,
-    body: value?.bytes ?? undefined,
+  /** @param {Record<string, string>} expiry */
+  const write = (expiry) =>
+    sendChecked(pathOf(bucket, key), {
+      method: value?.bytes ? "PUT" : "DELETE",
+      headers: { ...headers, ...expiry },
+      body: value?.bytes ?? undefined,
+    });
+  if (!value?.bytes) return write({});
+  if (ttl) return write({ "Coterie-TTL": ttl });
+  const expiry = await keptExpiry(bucket, key, sources);
+  // With "keep", a concurrent touch survives. It takes the latest expiry, so it does not suit one chosen sibling.
+  if (bucket.strong || sources.length === 0 || sources.length < replaced.length) return write(expiry);
+  return write({ "Coterie-TTL": "keep" }).catch((failure) => {
+    // A cluster rejects "keep" until its upgrade from 0.10 is final.
+    if (failure instanceof Problem && failure.status === 400) return write(expiry);
+    throw failure;
   });
 }

@@ -70,7 +70,7 @@ public final class UpdateCommand implements Subcommand {
             names = "--request-id",
             paramLabel = "ID",
             description =
-                    "a unique id, with which increments count once if you repeat the command within 10 minutes")
+                    "a unique id, with which the update takes effect once if you repeat it within 10 minutes")
     private @Nullable String requestId;
 
     @Option(names = "--force", description = "ignore the bucket's ttl and last-write-wins")

@@ -9,7 +9,8 @@ public final class ExpiryOptions {
     @Option(
             names = "--ttl",
             paramLabel = "TIME",
-            description = "the time to live, 1s to 36500d; none overrides the bucket's default")
+            description =
+                    "the time to live, 1s to 36500d; none never expires, and a write with keep retains the expiry")
     private @Nullable String ttl;
 
     @Option(
