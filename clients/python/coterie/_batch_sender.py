@@ -6,11 +6,10 @@ from copy import copy
 from dataclasses import dataclass, replace
 from itertools import chain, repeat
 from threading import Event
-from time import time
 from typing import Any, Generic, TypeVar
 
 from ._documents import Document, Parser, Sibling
-from ._errors import RETRIABLE, CoterieError, is_rejection, problem
+from ._errors import RETRIABLE, CoterieError, after, is_rejection, problem
 from ._keys import AsyncKeys, latest
 from ._request import AttemptTag
 from ._response import Response
@@ -22,7 +21,7 @@ T = TypeVar("T")
 MAX_PART_REQUESTS = 1000
 MAX_PART_BYTES = 1_000_000  # below the body limit of common proxies; a larger request is sent alone
 REQUESTS_PER_TIMEOUT = 256
-# A node keeps a request id for 10 minutes. The last of them is left for the resend itself.
+# A node remembers a write for 10 minutes. The last of them is left for the resend itself.
 MAX_ID_AGE_SECONDS = 9 * 60
 HEADERS = {"Content-Type": "application/x-ndjson", OVERWRITE: "false"}
 
@@ -57,11 +56,8 @@ class Item:
     value: object
     content_type: str
     is_read: bool
-    is_repeatable: bool  # if the bucket keeps siblings
     is_additive: bool  # a map update that only adds, so that its order among such updates is free
-    increments: bool
-    # When the earliest attempt that may have applied was sent. A monotonic clock would stop during a suspension.
-    sent_at: float = 0
+    tag: AttemptTag | None = None  # of the earliest part that may have applied it
 
     def bucket_and_key(self) -> tuple[str, str]:
         return self.bucket.name, self.result.key
@@ -69,14 +65,23 @@ class Item:
     def commutes_with(self, other: "Item") -> bool:
         return (self.is_read and other.is_read) or (self.is_additive and other.is_additive)
 
-    def begin_attempt(self) -> bool:
-        """Fails an increment that a resend could count twice, and then returns False."""
+    def may_resend(self) -> bool:
+        return self.bucket._sender.may_resend
+
+    def begin_attempt(self, tag: AttemptTag | None) -> bool:
+        """Fails a write that the nodes may no longer remember, and then returns False."""
         if not self.is_unknown():
-            self.sent_at = time()
-        elif self.increments and time() - self.sent_at > MAX_ID_AGE_SECONDS:
-            detail = "the increment's outcome is unknown, and its request id is too old for a resend"
+            self.tag = tag
+        elif self.tag and self.tag.age() > MAX_ID_AGE_SECONDS:
+            detail = "the write's outcome is unknown, and it is too old for a resend"
             self.fail(CoterieError("id-expired", detail, 0, True), False)
         return self.result.pending
+
+    def next_line(self) -> bytes:
+        if not (self.tag and self.is_unknown()):
+            return self.line
+        # Additive updates of one key can share a part, and must not share an attempt id. They have request ids.
+        return b'{"attempt":"%s",%s' % (self.tag.resend(not self.is_additive).encode(), self.line[1:])
 
     def has_succeeded(self) -> bool:
         return self.result._entry is not None
@@ -86,9 +91,11 @@ class Item:
 
     def fail(self, error: CoterieError, was_resent: bool) -> None:
         unknown = not self.is_read and (error.may_have_applied or was_resent or self.is_unknown())
+        earlier = str(self.result.error) if self.is_unknown() and error.status and is_rejection(error) else ""
         self.result.error = copy(error)
+        self.result.error.detail = after(error.detail, earlier)
         self.result.error.may_have_applied = unknown
-        self.result.pending = not is_rejection(error) and (self.bucket._sender.may_resend or not unknown)
+        self.result.pending = not is_rejection(error) and (self.may_resend() or not unknown)
 
     def hold(self, cause: CoterieError) -> None:
         """Reports the error of an earlier request for the key, which says nothing about this one's outcome."""
@@ -96,14 +103,15 @@ class Item:
         error.may_have_applied = self.is_unknown()
         self.result.error = error
 
-    def record(self, entry: Document, was_resent: bool) -> None:
+    def record(self, entry: Document, was_resent: bool, earlier_failures: str) -> None:
         result = self.result
         if entry.get("partial"):
             self.bucket._check_partial(entry.get("partialRead"), is_delete=self.value is None)
         elif not self.is_read:
             self.bucket._report_partial("partialRead" in entry)  # A map update has only this field.
         if "problem" in entry and not (self.is_read and entry["status"] == 404 and "key" in entry):
-            raise problem(Response(entry["status"], {}, json.dumps(entry["problem"]).encode()), self.is_read, False)
+            response = Response(entry["status"], {}, json.dumps(entry["problem"]).encode(), earlier_failures)
+            raise problem(response, self.is_read, False)
         result.resent = not self.is_read and (was_resent or self.is_unknown())
         result.error, result.pending = None, False
         result._entry = self.bucket._entry(entry) if self.is_read else self._written(entry)
@@ -120,11 +128,10 @@ class Item:
 async def _send_round(client: Sender, items: list[Item]) -> None:
     for part in _parts(items):
         sender = client.including(part[0].bucket._sender)
-        tag = AttemptTag() if any(item.is_repeatable for item in part) else None
         for attempt in range(sender.transport.attempts):
             if attempt:
                 await sender.pause(RETRY_AFTER)
-            if not (part := await _send_part(sender, part, tag)):
+            if not (part := await _send_part(sender, part)):
                 break
 
 
@@ -176,22 +183,19 @@ def _parts(items: list[Item]) -> Iterator[list[Item]]:
         yield part
 
 
-async def _send_part(sender: Sender, part: list[Item], tag: AttemptTag | None) -> list[Item]:
+async def _send_part(sender: Sender, part: list[Item]) -> list[Item]:
     """Records the results, and returns the requests to retry."""
-    if not (part := [item for item in part if item.begin_attempt()]):
+    tag = AttemptTag() if any(item.may_resend() and not item.is_read for item in part) else None
+    if not (part := [item for item in part if item.begin_attempt(tag)]):
         return []
     resent = Event()
-
-    async def may_resend() -> bool:
-        return await _may_resend(sender, part)
-
     try:
         response = await replace(sender, on_resend=(resent.set,)).send(
             "POST",
             "/v1/batch",
             HEADERS,
-            b"".join(item.line for item in part),
-            may_resend,
+            lambda: b"".join(item.next_line() for item in part),
+            all(item.is_read or item.may_resend() for item in part),
             tag=tag,
             read_only=all(item.is_read for item in part),
             timeout=sender.transport.timeout * (1 + len(part) // REQUESTS_PER_TIMEOUT),
@@ -209,34 +213,12 @@ async def _send_part(sender: Sender, part: list[Item], tag: AttemptTag | None) -
         for item in part:
             item.fail(CoterieError("cancelled", "the batch's send was interrupted", 0, True), False)
         raise
-    is_unknown, parser = False, Parser()
+    parser = Parser()
     for item, line in zip(part, chain(response.content.split(b"\n"), repeat(b""))):
         try:
-            item.record(parser.parse(line, "status", True), resent.is_set())
+            item.record(parser.parse(line, "status", True), resent.is_set(), response._earlier_failures)
         except CoterieError as error:
             item.fail(error, resent.is_set())
-            is_unknown |= error.may_have_applied and error.status in RETRIABLE
-    if tag and is_unknown:
-        tag.on_unknown_outcome()
-    return await _retries(sender, part)
-
-
-async def _may_resend(sender: Sender, items: list[Item]) -> bool:
-    if not all(item.is_read or item.is_repeatable for item in items):
-        return False
-    buckets = {item.bucket.name: item.bucket for item in items if not item.is_read}
-    return all([await bucket._view(sender)._keeps_siblings() for bucket in buckets.values()])
-
-
-async def _retries(sender: Sender, part: list[Item]) -> list[Item]:
-    try:
-        may_resend = await _may_resend(sender, [item for item in part if item.is_unknown() and item.is_repeatable])
-    except CoterieError:
-        may_resend = False
     return [
-        item
-        for item in part
-        if item.result.error
-        and item.result.error.status in RETRIABLE
-        and (not item.is_unknown() or (may_resend and item.is_repeatable))
+        item for item in part if item.result.pending and item.result.error and item.result.error.status in RETRIABLE
     ]

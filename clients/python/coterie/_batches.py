@@ -90,13 +90,10 @@ class _Requests:
         seen: Versioned[MapValue] | None = None,
         expires: Expiry | None = None,
     ) -> BatchResult[MapValue]:
-        """Adds an update of a map. Its result has no value.
-
-        After an unknown outcome, only another flush repeats it.
-        """
+        """Adds an update of a map. Its result has no value."""
         require("the bucket", bucket, (MapBucket, AsyncMapBucket), "the result of maps()")
         removals = dict(remove=remove, disable=disable, clear=clear)
-        if once is False and increment:
+        if once is False:
             once = (bucket._async if isinstance(bucket, MapBucket) else bucket)._sender.may_resend
         update = MapUpdate(once, seen, expires, increment=increment, add=add, assign=assign, enable=enable, **removals)
         fields = update.changes | {"id": update.id or None, "context": update.context} | expiry_fields(expires)
@@ -132,12 +129,10 @@ class _Requests:
         given = {name: field for name, field in fields.items() if field is not None}
         line = JSON.encode({"op": op} | source._key_fields(key) | given) + b"\n"
         is_additive = op == "update" and ADDITIVE_FIELDS.issuperset(given)
-        is_repeatable = source._sender.may_resend and op != "update" and "overwrite" not in fields
-        kind, increments = given.get("contentType", ""), "increment" in given
         result.pending = True
         with self._lock:
             self._items.append(
-                Item(source, result, line, value, kind, op == "get", is_repeatable, is_additive, increments)
+                Item(source, result, line, value, given.get("contentType", ""), op == "get", is_additive)
             )
             self._results.append(result)
         return result
@@ -201,8 +196,8 @@ class AsyncBatch(_Requests):
         """Sends each request until it has succeeded or was permanently rejected, and never again.
 
         Returns a result for each request that the batch held. One that still fails after this call's retries is
-        `pending`, and the next flush sends it. Increments have a request id, so a resend counts once. One whose outcome
-        is still unknown after 9 minutes fails with the code `id-expired`.
+        `pending`, and the next flush sends it. A write takes effect once. One whose outcome is still unknown after
+        9 minutes fails with the code `id-expired`.
         A flush begins once the batch's earlier flushes have ended, and raises an error only at its `timeout`.
         """
         return await self._flush(timeout, _wait_async, or_fail=False)
@@ -224,8 +219,8 @@ class Batch(_Requests):
         """Sends each request until it has succeeded or was permanently rejected, and never again.
 
         Returns a result for each request that the batch held. One that still fails after this call's retries is
-        `pending`, and the next flush sends it. Increments have a request id, so a resend counts once. One whose outcome
-        is still unknown after 9 minutes fails with the code `id-expired`.
+        `pending`, and the next flush sends it. A write takes effect once. One whose outcome is still unknown after
+        9 minutes fails with the code `id-expired`.
         A flush begins once the batch's earlier flushes have ended, and raises an error only at its `timeout`.
         """
         return run(self._flush(timeout, _wait_blocking, or_fail=False))

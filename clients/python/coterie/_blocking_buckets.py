@@ -210,7 +210,7 @@ class MapBucket(Keys[MapValue]):
     ) -> None:
         """Applies the changes atomically, removals first. `seen` limits the removals to what that read returned.
 
-        `once` is True or a unique id. It makes increments count once, so the update is resent after an unknown outcome.
+        `once` is True or a unique id. The update then takes effect once, and is resent after an unknown outcome.
         """
         run(
             self._async.update(

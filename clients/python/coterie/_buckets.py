@@ -19,7 +19,7 @@ from ._attempts import (
     run_attempts,
     strong_version,
 )
-from ._documents import CHARSET, Document, Sibling, response_siblings, text_of
+from ._documents import CHARSET, Document, Sibling, text_of
 from ._errors import CoterieError, DecodeError
 from ._json import require_unique_fields
 from ._keys import AsyncKeys, Write, latest
@@ -72,8 +72,8 @@ class AsyncValues(AsyncKeys[T]):
         reject_request_id(call._sender)
 
         async def write(seen: Versioned[T], value: T) -> Versioned[T]:
-            expiry = await reader._kept_expiry(seen) if expires is None else expires
-            written = await call.put(seen, value, expires=expiry)
+            keeps = expires is None and seen.value is not None
+            written = await (call._put_keeping_expiry(seen, value) if keeps else call.put(seen, value, expires=expires))
             return replace(written, partial=True) if self._report_partial(seen.partial) else written
 
         async def prepare() -> Awaitable[Versioned[T]]:
@@ -82,13 +82,16 @@ class AsyncValues(AsyncKeys[T]):
 
         return await call._sender.retry_conflicts(prepare)
 
-    async def _kept_expiry(self, seen: Versioned[T]) -> Expiry | None:
-        if seen.expires_at and not self._is_strong:
-            # No conflict reveals a touch of an ordinary key, and the write would undo it.
-            response = await self._sender.send("GET", self._target(seen.key))
-            if times := [sibling.expires_at for sibling in response_siblings(response)]:
-                return latest(times) or "never"
-        return None if seen.value is None else seen.expires_at or "never"
+    async def _put_keeping_expiry(self, seen: Versioned[T], value: T) -> Versioned[T]:
+        """A strong key's version reveals a concurrent touch. For an ordinary key, only the node can preserve it."""
+        if not self._is_strong:
+            try:
+                return await self.with_headers({"Coterie-TTL": "keep"}).put(seen, value)
+            except CoterieError as error:
+                # Nodes of 0.10 reject "keep". Delete this when their support ends.
+                if error.status != 400 or error.may_have_applied:
+                    raise
+        return await self.put(seen, value, expires=seen.expires_at or "never")
 
     async def touch(self, key: str, expires: Expiry, *, timeout: Duration | None = None) -> bool:
         """Changes the expiry of a value, or of all its live siblings. Returns False if the key is missing."""
@@ -253,4 +256,4 @@ class AsyncStrongBucket(AsyncValues[T]):
         return await self._replace_all(write._replace(headers=write.headers | condition))
 
     async def _replace_all(self, write: Write) -> Response:
-        return await self._send(write, {REQUEST_ID: self._sender.headers.get(REQUEST_ID) or str(uuid4())}, True)
+        return await self._send(write, {REQUEST_ID: self._sender.headers.get(REQUEST_ID) or str(uuid4())})

@@ -67,6 +67,11 @@ def is_rejection(error: CoterieError) -> bool:
     return error.code in ("partial", "id-expired") or (300 <= error.status < 500 and error.status not in (408, 429))
 
 
+def after(detail: str, earlier_failures: str) -> str:
+    """Adds why a write was resent to the reason for its rejection."""
+    return f"{detail} (resent after {earlier_failures})" if earlier_failures else detail
+
+
 def is_untrusted(error: BaseException | None) -> bool:
     """Whether a connection failed because the client has rejected the node's certificate."""
     if error is None or isinstance(error, ssl.SSLCertVerificationError):
@@ -97,6 +102,6 @@ def problem(response: Response, is_read: bool, earlier_may_have_applied: bool) -
     unknown = unknown or (earlier_may_have_applied and status != 412)
     kind = _BY_STATUS.get(status, CoterieError)
     detail = fields.get("detail", "the response is not a Coterie problem document")
-    error = kind(code, detail, status, unknown and not is_read)
+    error = kind(code, after(detail, response._earlier_failures), status, unknown and not is_read)
     error.problem = fields
     return error

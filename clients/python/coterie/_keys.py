@@ -9,8 +9,6 @@ from functools import partial, reduce
 from threading import Event
 from typing import Generic, NamedTuple, Self, TypeVar
 
-from multidict import CIMultiDict
-
 from ._arguments import (
     Duration,
     bucket_name,
@@ -29,7 +27,7 @@ from ._errors import TRANSIENT, ConflictError, CoterieError, DecodeError
 from ._iterators import closable
 from ._nodes import LOG
 from ._response import Response
-from ._sender import CONSISTENCY, CONTEXT, OVERLAP, OVERWRITE, PARTIAL, PARTIAL_READ, RETRY_AFTER, Resend, Sender
+from ._sender import CONSISTENCY, CONTEXT, OVERWRITE, PARTIAL, PARTIAL_READ, RETRY_AFTER, Sender
 from ._values import ChangePage, KeyPage, Tracked, Undecodable, Versioned, with_origin
 
 T = TypeVar("T")
@@ -43,14 +41,6 @@ class Write(NamedTuple):
     key: str
     headers: dict[str, str]
     body: bytes = b""
-
-
-class PrecedingRead(NamedTuple):
-    context: str | None = None
-    # Fewer than R primaries responded. The node then reads again, and the write is not resent.
-    lacks_primaries: bool = False
-    # R primaries responded, but they need not have every write.
-    lacks_overlap: bool = False
 
 
 def latest(times: list[str | None]) -> datetime | None:
@@ -313,8 +303,8 @@ class AsyncKeys(ABC, Generic[T]):
             raise CoterieError("partial", f"keys may remain, because {gap}; deleted keys: {deleted}", 200, True)
         return deleted
 
-    def _send(self, write: Write, headers: dict[str, str], resend: Resend) -> Awaitable[Response]:
-        return self._sender.send(write.method, self._target(write.key), write.headers | headers, write.body, resend)
+    def _send(self, write: Write, headers: dict[str, str]) -> Awaitable[Response]:
+        return self._sender.send(write.method, self._target(write.key), write.headers | headers, write.body, True)
 
     def _written(self, key: str, value: T | None, response: Response | None) -> Versioned[T]:
         if response is None:
@@ -325,43 +315,10 @@ class AsyncKeys(ABC, Generic[T]):
     async def _replace(self, write: Write, version: str | None) -> Response | None:
         if not version and write.method == "DELETE":
             return None  # Without a context, it would also remove values written after the read.
-        return await self._send(write, {CONTEXT: version} if version else {OVERWRITE: "false"}, self._keeps_siblings)
+        return await self._send(write, {CONTEXT: version} if version else {OVERWRITE: "false"})
 
-    async def _keeps_siblings(self) -> bool:
-        """With last-write-wins, a late attempt could replace newer values."""
-        sender = self._sender.without(*CONSISTENCY)
-        response = await sender.send("GET", "/v1/buckets/" + escape(self.name))
-        return bool(parse(response.content, "conflict")["conflict"] == "siblings")
-
-    async def _read_before_write(self, key: str, sender: Sender) -> PrecedingRead:
-        try:
-            read = await sender.send("HEAD", self._target(key), OVERLAP)
-        except CoterieError as error:
-            if not error.status:
-                raise
-            return PrecedingRead(lacks_primaries=True)
-        primaries = sum("(" not in node for node in read.headers.get("Coterie-Replicas", "").split(","))
-        if primaries >= int(read.headers.get("Coterie-Quorum-Met", "0").split("/")[-1]):
-            return PrecedingRead(self._version(read), lacks_overlap=PARTIAL in read.headers)
-        return PrecedingRead(lacks_primaries=True)
-
-    async def _replace_all(self, write: Write) -> Response | None:
-        """Reads the context first if the write may be resent, which needs one. Otherwise, the node reads."""
-        resends = self._sender.may_resend and self._sender.transport.attempts > 1
-        read = await self._read_before_write(write.key, self._sender) if resends else None
-        if read and not read.lacks_primaries:
-            try:
-                response = await self._replace(write, read.context)
-                if self._report_partial(read.lacks_overlap):
-                    headers = CIMultiDict(response.headers if response else {})
-                    headers[PARTIAL] = "true"
-                    return Response(204, headers)
-                return response
-            except ConflictError as error:
-                # Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
-                if error.may_have_applied:
-                    raise
-        response = await self._send(write, {OVERWRITE: "true"}, False)
+    async def _replace_all(self, write: Write) -> Response:
+        response = await self._send(write, {OVERWRITE: "true"})
         if _is_partial(response):
             self._check_partial(response.headers.get(PARTIAL_READ), write.method == "DELETE")
         return response

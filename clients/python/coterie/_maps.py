@@ -15,6 +15,8 @@ from ._sender import CONTEXT, JSON_BODY, PARTIAL, REQUEST_ID
 from ._values import JSON, MapValue, Versioned
 
 REMOVALS = {"remove", "disable", "clear"}
+# The same in every client, because a repeated request id needs the same changes.
+UNUSED_FLAG = "coterie-expiry-only-7c1e5b0a"
 
 
 class MapUpdate:
@@ -29,15 +31,9 @@ class MapUpdate:
         self.changes: Document = {name: change for name, change in checked.items() if change}
         if not self.changes and expires is not None:
             # A node rejects an empty update, so an expiry alone is sent with a removal of nothing.
-            self.changes["disable"] = [str(uuid4())]
-        self.context: str | None = None
-        if seen is not None:
-            self.limit_removals(require("seen", seen, Versioned, "the result of get").version)
-
-    def limit_removals(self, context: str | None) -> None:
-        """A read without a context saw nothing that could be removed."""
-        self.context = context
-        if not context:
+            self.changes["disable"] = [UNUSED_FLAG]
+        self.context = None if seen is None else require("seen", seen, Versioned, "the result of get").version
+        if seen is not None and not self.context:  # That read saw nothing that could be removed.
             self.changes = {name: change for name, change in self.changes.items() if name not in REMOVALS}
 
 
@@ -79,7 +75,7 @@ class AsyncMapBucket(AsyncKeys[MapValue]):
     ) -> None:
         """Applies the changes atomically, removals first. `seen` limits the removals to what that read returned.
 
-        `once` is True or any unique text. It makes increments count once, so the update is resent after an unknown
+        `once` is True or any unique text. It makes the update take effect once, so it is resent after an unknown
         outcome. An update without changes succeeds, and only applies `expires`.
         """
         sender, target, headers = self._sender.within(timeout), self._target(key), JSON_BODY | expiry_headers(expires)
@@ -87,20 +83,10 @@ class AsyncMapBucket(AsyncKeys[MapValue]):
         if once is True:
             once = sender.headers.get(REQUEST_ID) or True
         update = MapUpdate(once, seen, expires, increment=increment, add=add, assign=assign, enable=enable, **removals)
-        resend, is_partial = bool(once), False
-        if once and not seen and REMOVALS & update.changes.keys():
-            # Without a context, an attempt that a frozen node runs late would remove newer additions.
-            read = await self._read_before_write(key, sender.without("Coterie-R"))
-            if read.lacks_primaries:
-                resend = False
-            else:
-                update.limit_removals(read.context)
-                is_partial = read.lacks_overlap
         if update.changes:
             headers |= {name: value for name, value in ((REQUEST_ID, update.id), (CONTEXT, update.context)) if value}
-            response = await sender.send("POST", target, headers, JSON.encode(update.changes), resend)
-            is_partial |= PARTIAL in response.headers
-        self._report_partial(is_partial)
+            response = await sender.send("POST", target, headers, JSON.encode(update.changes), bool(once))
+            self._report_partial(PARTIAL in response.headers)
 
     def _decode(self, sibling: Sibling) -> MapValue:
         if not sibling.is_map:

@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 CLUSTER = "Coterie-Cluster"
@@ -15,6 +15,7 @@ class Response:
     status_code: int
     headers: Mapping[str, str]
     content: bytes = b""
+    _earlier_failures: str = field(default="", repr=False)  # only after an unknown outcome
 
     @property
     def text(self) -> str:

@@ -16,7 +16,6 @@ from ._response import Response
 from ._transport import Transport
 
 T = TypeVar("T")
-Resend = bool | Callable[[], Awaitable[bool]]
 
 MAX_CONFLICTS = 64
 # Times are in seconds.
@@ -79,14 +78,15 @@ class Sender:
         target: str,
         headers: dict[str, str] | None = None,
         body: bytes | Callable[[], bytes] = b"",
-        resend: Resend = False,
+        resend: bool = False,
         **fields: Any,
     ) -> Awaitable[Response]:
         """`fields` are further fields of the `Request`."""
         headers, resend = self.headers | (headers or {}), self.may_resend and resend
         listeners = self.on_resend if resend else ()  # A hedged read is not a resent write.
-        may_add_value = method in ("PUT", "POST") and target.startswith(("/v1/kv/", "/v1/batch"))
-        if resend and may_add_value and ATTEMPT not in headers:
+        # Other strong writes have a request id.
+        takes_tag = method == "PATCH" or target.startswith(("/v1/kv/", "/v1/batch"))
+        if resend and takes_tag and method not in ("GET", "HEAD") and ATTEMPT not in headers:
             fields.setdefault("tag", AttemptTag())
         fields.update(deadline=self.deadline, outlives_client=self.outlives_client)
         return self.transport.send(Request(method, target, headers, body, resend, listeners, **fields))

@@ -177,9 +177,7 @@ class _Call:
         self.failures: dict[Node, str] = {}
         self.untrusted: set[Node] = set()
         self.may_have_applied = self.has_ended = False
-        resend = transport.attempts > 1 and request.resend
-        self.resend = self.is_read or (None if callable(resend) else resend)
-        self.resend_lookup: Task | None = None
+        self.may_resend = self.is_read or (transport.attempts > 1 and request.resend)
 
     async def run(self) -> Response:
         while True:
@@ -190,7 +188,7 @@ class _Call:
                 return result
             if not self.has_attempts_left():
                 raise result
-            if self.may_have_applied and not await self.may_resend(self.left(MAX_RETRY_WINDOW)):
+            if self.may_have_applied and not self.may_resend:
                 self.require_open()
                 raise result
             await self.transport.sleep(self.left(self.pause()))
@@ -200,8 +198,6 @@ class _Call:
         self.has_ended = True
         for attempt in self.running.copy():
             attempt.stop()
-        if self.resend_lookup:
-            self.resend_lookup.cancel()
 
     def require_open(self) -> None:
         """Ends the call if its time is up, or the client is closed."""
@@ -330,7 +326,7 @@ class _Call:
             return True
         # A sick node must not overtake a healthy one, because its response may be stale.
         may_hedge = self.is_key_read and (node.sick or not other.sick)
-        if await self.may_resend(0) if frozen else may_hedge and self.hedges.try_hedge():
+        if self.may_resend if frozen else may_hedge and self.hedges.try_hedge():
             if self.request.tag:
                 return True  # If the earlier attempt's response ended the call, nothing would cancel the later one.
             self.tried.append(other)
@@ -367,6 +363,8 @@ class _Call:
         node.on_response(response)
         status = response.status_code
         may_have_applied = self.may_have_applied or bool(self.running)
+        if self.may_have_applied and status not in RETRIABLE:
+            response._earlier_failures = "; ".join(self.failures.values())
         if status in (404, 412) and not is_from_node(response):
             # The caller would take these for a missing key or a failed condition.
             detail = f"{node.url}: {_describe_foreign(response)}"
@@ -408,18 +406,6 @@ class _Call:
         if self.untrusted.issuperset(self.tried):
             error._retry_after = inf
         return error
-
-    async def may_resend(self, patience: float) -> bool:
-        if self.resend is None:
-            if not self.resend_lookup or self.resend_lookup.done():
-                self.resend_lookup = self.io.spawn(self.look_up_resend)
-            await self.io.wait([self.resend_lookup], patience)
-        return bool(self.resend)
-
-    async def look_up_resend(self) -> None:
-        assert callable(self.request.resend)
-        with suppress(Exception):
-            self.resend = await self.request.resend()
 
     def left(self, seconds: float) -> float:
         """Shortens a wait to the call's deadline."""

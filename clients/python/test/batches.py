@@ -121,9 +121,17 @@ class Shared:
                 self.node.stored = []
                 self.assertEqual(await self.take_orders(method, (False, True, False)), 15)
 
-        async def test_an_increment_with_an_unknown_outcome_fails_once_its_id_has_expired(self) -> None:
+        async def test_the_rejection_of_a_resend_names_the_first_failure(self) -> None:
+            self.node.is_down, self.node.outcome = True, "unknown"
+            (bad,) = self.add("bad")
+            await self.call(self.batch.flush)
+            self.node.is_down = False
+            await self.call(self.batch.flush)
+            self.assertRegex(str(bad.error), "^http-400: .*resent after http-503")
+
+        async def test_a_write_with_an_unknown_outcome_fails_once_it_is_too_old(self) -> None:
             async def flush_at(minutes: int) -> None:
-                with patch("coterie._batch_sender.time", lambda: 60 * minutes, create=True):
+                with patch("coterie._request.time", lambda: 60 * minutes):
                     await self.call(self.batch.flush)
 
             self.node.is_down = True

@@ -12,7 +12,6 @@ from inspect import getmembers, isfunction, signature
 from threading import Event
 from typing import Any
 from unittest import TestCase, main
-from unittest.mock import patch
 from uuid import uuid4
 
 import coterie
@@ -40,19 +39,6 @@ class Calls(TestCase):
         self.assertEqual(signature(Coterie), signature(AsyncCoterie))
         for kind in "Coterie", "Bucket", "StrongBucket", "MapBucket", "Batch":
             self.assertEqual(methods(kind), methods("Async" + kind))
-
-    def test_a_write_that_will_not_be_resent_takes_one_round_trip(self) -> None:
-        cases = (1, True, "PUT DELETE"), (5, False, "PUT DELETE"), (2, True, "HEAD PUT HEAD DELETE")
-        for attempts, resend, methods in cases:
-            writer = self.enterContext(Coterie(*URLS, timeout=60, attempts=attempts, direct_routing=False))
-            bucket: Bucket[int] = writer.bucket(self.plain.name, options=Options(w="all", resend=resend))
-            self.plain.add("k", 9)
-            with patch.object(writer._transport, "send", wraps=writer._transport.send) as send:
-                bucket.overwrite("k", 1)
-                self.assertEqual(self.plain.get("k").value, 1)
-                bucket.delete("k")
-                self.assertIsNone(self.plain.get("k").value)
-            self.assertEqual(" ".join(call.args[0].method for call in send.call_args_list), methods)
 
     def test_json_is_written_back_unchanged(self) -> None:
         text = rb'{"a":[0.1234567890123456789012,1e400,1e-400,1e99999999999999999999,0.1],"b":"\ud800"}'

@@ -1,16 +1,24 @@
 import { randomUUID } from "node:crypto";
+import { performance } from "node:perf_hooks";
 
 export const ATTEMPT = "coterie-attempt";
 
-/** Names the attempts of one write, so that a resend cancels the earlier ones. */
+function newId(): string {
+  // Unlike `randomBytes`, this draws from a cache. The middle of a UUID has fixed bits.
+  const uuid = randomUUID();
+  return uuid.slice(0, 8) + uuid.slice(-8);
+}
+
+/** Names the attempts of one write, so that the nodes let it take effect once. */
 export class AttemptTag {
-  private readonly id: string;
+  private readonly id = newId();
+  private readonly wallMs = Date.now();
+  private readonly monotonicMs = performance.now();
   private number = 1;
 
-  constructor() {
-    // Unlike `randomBytes`, this draws from a cache. The middle of a UUID has fixed bits.
-    const uuid = randomUUID();
-    this.id = uuid.slice(0, 8) + uuid.slice(-8);
+  /** The wall clock can be set back, and the monotonic one stops during a suspension. */
+  get ageMs(): number {
+    return Math.floor(Math.max(Date.now() - this.wallMs, performance.now() - this.monotonicMs));
   }
 
   /** Other failures keep the number, because a cancellation takes space in the key's context. */
@@ -18,7 +26,13 @@ export class AttemptTag {
     this.number++;
   }
 
-  get header(): string {
-    return `${this.id}.${this.number}`;
+  header(id = this.id): string {
+    return this.number === 1 ? `${id}.1` : `${id}.${this.number};age=${this.ageMs}`;
+  }
+
+  /** The next attempt of one write of the batch that had this tag. */
+  resend(keepsId: boolean): string {
+    this.onUnknownOutcome();
+    return this.header(keepsId ? this.id : newId());
   }
 }

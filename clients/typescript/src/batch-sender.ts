@@ -9,6 +9,7 @@ import {
   isRetriable,
   partialWrite,
   problem,
+  resentAfter,
   UnavailableError,
   withOutcome,
 } from "./errors.js";
@@ -30,21 +31,15 @@ export interface BatchResult {
 
 /** @internal */
 export interface Item {
-  bucket: Pick<
-    Keys<unknown>,
-    "name" | "scope" | "resends" | "mayResend" | "onResend" | "acceptsPartial" | "failsOnPartial"
-  >;
+  bucket: Pick<Keys<unknown>, "name" | "scope" | "resends" | "onResend" | "acceptsPartial" | "failsOnPartial">;
   key: string;
   /** The bucket and the key. */
   id: string;
   isRead: boolean;
-  /** Whether a write can be sent twice to a bucket that keeps siblings. */
-  isRepeatable: boolean;
   /** Whether it is a map update that only adds, so that its order among such updates is free. */
   isAdditive: boolean;
-  increments: boolean;
-  /** When the earliest attempt that may have applied was sent. A monotonic clock would stop during a suspension. */
-  sentAtMs?: number;
+  /** Of the earliest part that may have applied it. */
+  tag?: AttemptTag;
   /** Undefined if there is nothing to send. */
   line?: Uint8Array;
   base64?: string;
@@ -69,7 +64,7 @@ const MAX_PART_REQUESTS = 1000;
 const MAX_PART_BYTES = 1_000_000;
 /** A part's timeout grows by the client's timeout for this many requests. */
 const REQUESTS_PER_TIMEOUT = 256;
-/** A node keeps a request id for 10 minutes. The last of them is left for the resend itself. */
+/** A node remembers a write for 10 minutes. The last of them is left for the resend itself. */
 const MAX_ID_AGE_MS = 9 * 60_000;
 const NEWLINE = Uint8Array.of(10);
 
@@ -82,11 +77,11 @@ export class BatchSender {
   /** The order of these requests is free. */
   private async send(items: Item[]): Promise<void> {
     for (let part of split(items)) {
-      const tag = part.some((item) => item.isRepeatable) ? new AttemptTag() : undefined;
       for (let attempt = 1; ; attempt++) {
-        part = part.filter((item) => this.beginAttempt(item));
+        const tag = part.some((item) => !item.isRead && item.bucket.resends) ? new AttemptTag() : undefined;
+        part = part.filter((item) => this.beginAttempt(item, tag));
         if (part.length === 0 || !(await this.sendPart(part, tag)) || attempt === this.scope.transport.attempts) break;
-        part = await this.selectRetries(part);
+        part = part.filter((item) => item.failure && isRetriable(item.failure.status) && !isFinal(item, item.failure));
         if (part.length === 0) break;
         await this.scope.deadline.sleep(RETRY_PAUSE_MS + backoffMs(attempt));
       }
@@ -94,11 +89,11 @@ export class BatchSender {
     for (const item of items) if (!item.line) this.store(item, { key: item.key }, false);
   }
 
-  /** Fails an increment that a resend could count twice, and then returns false. */
-  private beginAttempt(item: Item): boolean {
-    if (!item.failure?.mayHaveApplied) item.sentAtMs = Date.now();
-    if (!item.increments || Date.now() - (item.sentAtMs ?? 0) <= MAX_ID_AGE_MS) return true;
-    const detail = "the increment's outcome is unknown, and its request id is too old for a resend";
+  /** Fails a write that the nodes may no longer remember, and then returns false. */
+  private beginAttempt(item: Item, tag?: AttemptTag): boolean {
+    if (!item.failure?.mayHaveApplied) item.tag = tag;
+    if ((item.tag?.ageMs ?? 0) <= MAX_ID_AGE_MS) return true;
+    const detail = "the write's outcome is unknown, and it is too old for a resend";
     item.failure = new CoterieError("id-expired", detail, 0, true);
     this.results.set(item, resultOf(item, item.failure, false));
     return false;
@@ -132,33 +127,34 @@ export class BatchSender {
 
   /** Returns false if the whole part failed, which has then already been retried. */
   private async sendPart(part: Item[], tag?: AttemptTag): Promise<boolean> {
-    let wasResent = false;
+    let earlierFailures: string | undefined;
+    const nextBody = () => Buffer.concat(part.flatMap(nextLine));
     try {
       const headers = { ...part[0]?.bucket.scope.headers, ...this.scope.headers };
       const { body } = await this.scope.send({
         method: "POST",
         target: "/v1/batch",
         headers: { ...headers, "content-type": "application/x-ndjson", [OVERWRITE]: "false" },
-        body: Buffer.concat(part.flatMap(({ line }) => (line ? [line, NEWLINE] : []))),
+        body: nextBody(),
+        nextBody,
         timeoutMs: this.scope.transport.timeoutMs * (1 + Math.floor(part.length / REQUESTS_PER_TIMEOUT)),
         isRead: part.every((item) => item.isRead),
-        resend: (ended) => mayResend(this.scope.until(ended), part),
+        resend: part.every((item) => item.isRead || item.bucket.resends),
         tag,
-        onResend: () => {
-          wasResent = true;
+        onResend: (failures) => {
+          earlierFailures = failures;
         },
       });
       const lines = splitLines(body);
-      let hasUnknownOutcome = false;
       for (const [index, item] of part.entries()) {
         const outcome = parseLine(item, lines[index]);
-        hasUnknownOutcome ||= outcome instanceof CoterieError && outcome.mayHaveApplied;
-        this.store(item, outcome, wasResent);
+        const explained = outcome instanceof CoterieError ? resentAfter(outcome, earlierFailures) : outcome;
+        this.store(item, explained, earlierFailures !== undefined);
       }
-      if (hasUnknownOutcome) tag?.onUnknownOutcome();
       return true;
     } catch (error) {
       if (!(error instanceof CoterieError)) throw error;
+      const wasResent = earlierFailures !== undefined;
       if (error.status === 413 && part.length > 1 && !wasResent) {
         // A proxy or a node may have a lower limit, which must fail only a request that exceeds it.
         await this.send(part.slice(0, part.length >> 1));
@@ -174,22 +170,15 @@ export class BatchSender {
   private store(item: Item, outcome: Success | CoterieError, wasPartResent: boolean): void {
     const resent = !item.isRead && (wasPartResent || this.isUnknown(item));
     if (resent) item.bucket.onResend();
-    const result = resultOf(item, resent && outcome instanceof CoterieError ? asUnknown(outcome) : outcome, resent);
+    const earlier = item.failure?.mayHaveApplied ? item.failure.message : undefined;
+    const overall = resent && outcome instanceof CoterieError ? asUnknown(resentAfter(outcome, earlier)) : outcome;
+    const result = resultOf(item, overall, resent);
     this.results.set(item, result);
     item.failure = result.error;
   }
 
   private isUnknown(item: Item): boolean {
     return this.results.get(item)?.error?.mayHaveApplied ?? false;
-  }
-
-  private async selectRetries(part: Item[]): Promise<Item[]> {
-    const unknown = part.filter((item) => this.isUnknown(item) && item.isRepeatable);
-    const keepsSiblings = await mayResend(this.scope, unknown).catch(() => false);
-    return part.filter(
-      (item) =>
-        isRetriable(item.failure?.status ?? 0) && (!this.isUnknown(item) || (keepsSiblings && item.isRepeatable)),
-    );
   }
 }
 
@@ -214,13 +203,10 @@ function rounds(items: Item[]): Item[][] {
   return all;
 }
 
-async function mayResend(scope: Scope, items: Item[]): Promise<boolean> {
-  const writes = items.filter((item) => !item.isRead);
-  if (!writes.every((item) => item.isRepeatable)) return false;
-  for (const bucket of new Set(writes.map((item) => item.bucket))) {
-    if (!(await bucket.mayResend(scope))) return false;
-  }
-  return true;
+function nextLine({ line, tag, failure, isAdditive }: Item): Uint8Array[] {
+  if (!line || !tag || !failure?.mayHaveApplied) return line ? [line, NEWLINE] : [];
+  // Additive updates of one key can share a part, and must not share an attempt id. They have request ids.
+  return [Buffer.from(`{"attempt":"${tag.resend(!isAdditive)}",`), line.subarray(1), NEWLINE];
 }
 
 /** Headers apply to a whole part, so a bucket with other options starts a new one. */

@@ -15,7 +15,6 @@ interface Fields {
   id?: string;
   base64?: string;
   contentType?: string;
-  increment?: unknown;
 }
 
 const ADDITIVE_FIELDS = ["op", "id", "increment", "add", "enable"];
@@ -46,13 +45,11 @@ export class Batch {
   }
 
   delete<T>(bucket: Bucket<T> | MapBucket, key: string | Versioned<T>): this {
-    // Like an overwrite, it has no context, so it is not repeatable.
     if (!isVersioned(key)) return this.append(bucket, key, { op: "delete", overwrite: true });
     // A delete without a context would also remove values written after the read.
     return this.append(bucket, key.key, key.version ? { op: "delete", context: key.version } : undefined);
   }
 
-  /** After an unknown outcome, only another flush repeats it. */
   update(
     maps: MapBucket,
     key: string,
@@ -62,7 +59,7 @@ export class Batch {
     if (!(maps instanceof MapBucket)) throw invalid("the bucket", maps, "a result of maps()");
     const { once, seen, ...expiry } = requireDefined(options, "once");
     const effective = effectiveChanges(changes, expiry.ttl !== undefined || !!expiry.expiresAt, seen);
-    const id = requestId(once) ?? requestId(!!effective?.increment && maps.resends);
+    const id = requestId(once) ?? requestId(maps.resends);
     const fields: Fields = { op: "update", id, context: seen?.version, ...expiryFields(expiry) };
     return this.append(maps, key, effective && { ...fields, ...effective });
   }
@@ -70,9 +67,9 @@ export class Batch {
   /**
    * Sends each request until it has succeeded or was permanently rejected, and never again. Returns a result for each
    * request that the batch held, in order. One that still fails after this call's retries is `pending`, and the next
-   * flush sends it. Increments have a request id, so a resend counts once. One whose outcome is still unknown after 9
-   * minutes fails with the code `id-expired`. A flush begins once the batch's earlier flushes have ended, and throws
-   * only at its `timeoutMs` or `signal`.
+   * flush sends it. A write takes effect once. One whose outcome is still unknown after 9 minutes fails with the code
+   * `id-expired`. A flush begins once the batch's earlier flushes have ended, and throws only at
+   * its `timeoutMs` or `signal`.
    */
   flush(options?: CallOptions): Promise<BatchResult[]> {
     return this.run(false, options);
@@ -126,24 +123,12 @@ export class Batch {
     this.scope.including(bucket.scope);
     const id = `${bucket.name}/${nonEmpty("the key", key)}`;
     const isRead = fields?.op === "get";
-    const isRepeatable = bucket.resends && !(fields?.overwrite || fields?.op === "update");
     const line = fields && Buffer.from(stringify(Object.assign(bucket.keyFields(key), fields)));
     const isAdditive =
       fields?.op === "update" &&
       Object.entries(fields).every(([name, value]) => value === undefined || ADDITIVE_FIELDS.includes(name));
-    const { increment, base64, contentType } = fields ?? {};
-    this.items.push({
-      bucket,
-      key,
-      id,
-      isRead,
-      isRepeatable,
-      isAdditive,
-      increments: !!increment,
-      line,
-      base64,
-      contentType,
-    });
+    const { base64, contentType } = fields ?? {};
+    this.items.push({ bucket, key, id, isRead, isAdditive, line, base64, contentType });
     return this;
   }
 }

@@ -10,7 +10,7 @@ import {
   siblingsOf,
   utf8Of,
 } from "./documents.js";
-import { DecodeError } from "./errors.js";
+import { CoterieError, DecodeError } from "./errors.js";
 import { octets, segment } from "./escaping.js";
 import { type Expiry, expiryFields, latestExpiry, splitExpiry, type WriteOptions } from "./expiry.js";
 import type { HeaderFields, Reply } from "./http.js";
@@ -78,26 +78,31 @@ abstract class Values<T> extends Keys<T> {
       const seen = this.fromReply(key, await this.read(reader, key));
       const value = await scope.deadline.bound(change(seen.value));
       return async () => {
-        const headers = Object.keys(expiry).length > 0 ? expiry : await this.keptExpiry(reader, seen);
-        const written = await this.write(scope, key, value, headers, seen);
+        const written = await (Object.keys(expiry).length > 0 || seen.value === undefined
+          ? this.write(scope, key, value, expiry, seen)
+          : this.writeKeepingExpiry(scope, seen, value));
         return this.reportPartial(seen.partial) ? { ...written, partial: true } : written;
       };
     });
   }
 
-  private async keptExpiry(reader: Scope, { key, value, expiresAt }: Versioned<T>): Promise<HeaderFields> {
-    if (value === undefined) return {};
-    // No conflict reveals a touch of an ordinary key, and the write would undo it.
-    const current = expiresAt && !this.isStrong ? this.siblings(key, await this.read(reader, key)) : [];
-    const time = current.length > 0 ? latestExpiry(current) : expiresAt;
-    return splitExpiry(time ? { expiresAt: time } : { ttl: "none" })[0];
+  /** A strong key's version reveals a concurrent touch. For an ordinary key, only the node can preserve it. */
+  private async writeKeepingExpiry(scope: Scope, seen: Versioned<T>, value: T): Promise<Versioned<T>> {
+    const write = (expiry: Expiry) => this.write(scope, seen.key, value, splitExpiry(expiry)[0], seen);
+    const asRead = seen.expiresAt ? { expiresAt: seen.expiresAt } : { ttl: "none" };
+    if (this.isStrong) return write(asRead);
+    return write({ ttl: "keep" }).catch((error) => {
+      // Nodes of 0.10 reject "keep". Delete this when their support ends.
+      if (error instanceof CoterieError && error.status === 400 && !error.mayHaveApplied) return write(asRead);
+      throw error;
+    });
   }
 
   /** Changes the expiry of a value, or of all its live siblings. Returns false if the key is missing. */
   async touch(key: string, options: WriteOptions): Promise<boolean> {
     const [expiry, call] = splitExpiry(options);
     const write = { method: "PATCH", target: this.target(key), mayBeMissing: true };
-    const reply = await this.send(this.scope.begin(call), write, expiry, true);
+    const reply = await this.send(this.scope.begin(call), write, expiry);
     this.reportPartial(PARTIAL in reply.headers);
     return reply.status !== 404;
   }
@@ -246,6 +251,6 @@ export class StrongBucket<T> extends Values<T> {
   }
 
   protected override replaceAll(scope: Scope, write: Request): Promise<Reply> {
-    return this.send(scope, write, { [REQUEST_ID]: scope.header(REQUEST_ID) ?? randomUUID() }, true);
+    return this.send(scope, write, { [REQUEST_ID]: scope.header(REQUEST_ID) ?? randomUUID() });
   }
 }

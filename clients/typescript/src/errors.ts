@@ -81,11 +81,17 @@ export function problem(
 }
 
 /** The same failure for a call whose outcome differs from that of its last request. */
-export function withOutcome(error: CoterieError, mayHaveApplied: boolean): CoterieError {
+export function withOutcome(error: CoterieError, mayHaveApplied: boolean, detail = error.detail): CoterieError {
   const kind = error.constructor as typeof CoterieError;
-  const copy = new kind(error.code, error.detail, error.status, mayHaveApplied, error.cause);
+  const copy = new kind(error.code, detail, error.status, mayHaveApplied, error.cause);
   return Object.assign(copy, { problem: error.problem });
 }
+
+/** Adds why a write was resent to the reason for its rejection. */
+export const resentAfter = (error: CoterieError, earlierFailures?: string) =>
+  earlierFailures && error.status && isRejection(error)
+    ? withOutcome(error, error.mayHaveApplied, `${error.detail} (resent after ${earlierFailures})`)
+    : error;
 
 export const asUnknown = (error: CoterieError) => withOutcome(error, true);
 

@@ -52,14 +52,6 @@ export interface ChangePage<T> {
   readonly caughtUp: boolean;
 }
 
-interface PrecedingRead {
-  context?: string;
-  /** Fewer than R primaries responded. The node then reads again, and the write is not resent. */
-  lacksPrimaries?: boolean;
-  /** R primaries responded, but they need not have every write. */
-  lacksOverlap?: boolean;
-}
-
 export const CONTEXT = "coterie-context";
 export const OVERWRITE = "coterie-overwrite";
 export const REQUEST_ID = "coterie-request-id";
@@ -302,9 +294,10 @@ export abstract class Keys<T> {
     return scope.send({ method: "GET", target: this.target(key), mayBeMissing: true });
   }
 
-  protected send(scope: Scope, write: Request, headers: HeaderFields, resend: Request["resend"]): Promise<Reply> {
+  protected send(scope: Scope, write: Request, headers: HeaderFields, resend = true): Promise<Reply> {
     const { method, target, body, mayBeMissing } = write;
-    const addsValue = !this.isStrong && body !== undefined;
+    // Other strong writes have a request id.
+    const takesTag = !this.isStrong || method === "PATCH";
     // Spreading an object and then adding fields is slower than Object.assign. No name here is the caller's.
     return scope.send({
       method,
@@ -313,7 +306,7 @@ export abstract class Keys<T> {
       body,
       mayBeMissing,
       resend: this.policy.resend && resend,
-      tag: addsValue && this.policy.resend && resend ? new AttemptTag() : undefined,
+      tag: takesTag && this.policy.resend && resend ? new AttemptTag() : undefined,
       onResend: this.onResend,
     });
   }
@@ -328,49 +321,11 @@ export abstract class Keys<T> {
     // A delete without a context would also remove values written after the read.
     if (!version && write.method === "DELETE") return undefined;
     const headers: HeaderFields = version ? { [CONTEXT]: version } : { [OVERWRITE]: "false" };
-    return this.send(scope, write, headers, (ended) => this.mayResend(scope.until(ended)));
+    return this.send(scope, write, headers);
   }
 
-  /** @internal With last-write-wins, a late attempt could replace newer values. */
-  async mayResend(scope: Scope): Promise<boolean> {
-    // The write holds a connection, so waiting for another one could deadlock.
-    const read = { method: "GET", target: `/v1/buckets/${this.escapedName}`, waitMs: 0 };
-    return (await scope.json<{ conflict: string }>(read, "conflict")).conflict === "siblings";
-  }
-
-  protected async readBeforeWrite(scope: Scope, target: string): Promise<PrecedingRead> {
-    try {
-      const read = await scope.send({ method: "HEAD", target, headers: OVERLAP, mayBeMissing: true });
-      const primaries = (read.headers["coterie-replicas"] ?? "").split(",").filter((node) => !node.includes("("));
-      return primaries.length < Number(read.headers["coterie-quorum-met"]?.split("/")[1])
-        ? { lacksPrimaries: true }
-        : { context: this.version(read), lacksOverlap: PARTIAL in read.headers };
-    } catch (error) {
-      if (error instanceof CoterieError && error.status) return { lacksPrimaries: true };
-      throw error;
-    }
-  }
-
-  /** Reads the context first, because only a write with a context can be resent. */
-  protected async replaceAll(scope: Scope, write: Request): Promise<Reply | undefined> {
-    if (!this.resends || scope.transport.attempts === 1) return this.replaceAtNode(scope, write);
-    const { context, lacksPrimaries, lacksOverlap } = await this.readBeforeWrite(scope, write.target);
-    try {
-      if (!lacksPrimaries) {
-        const reply = await this.replace(scope, write, context);
-        if (!this.reportPartial(lacksOverlap)) return reply;
-        return { status: 204, body: Buffer.alloc(0), headers: { ...reply?.headers, [PARTIAL]: "true" } };
-      }
-    } catch (error) {
-      // Concurrent overwrites can reach the sibling limit, which the node's own overwrite cannot.
-      if (!(error instanceof ConflictError) || error.mayHaveApplied) throw error;
-    }
-    return this.replaceAtNode(scope, write);
-  }
-
-  /** Leaves the read to the node. A resend would read again, and could remove newer values. */
-  private async replaceAtNode(scope: Scope, write: Request): Promise<Reply> {
-    const reply = await this.send(scope, write, { [OVERWRITE]: "true" }, false);
+  protected async replaceAll(scope: Scope, write: Request): Promise<Reply> {
+    const reply = await this.send(scope, write, { [OVERWRITE]: "true" });
     const read = reply.headers[PARTIAL_READ];
     if (isMarkedPartial(reply) && !this.acceptsPartial(read, write.method === "DELETE")) throw partialWrite();
     return reply;

@@ -30,13 +30,15 @@ export interface MapChanges {
 }
 
 export interface MapUpdateOptions extends WriteOptions {
-  /** True or any unique text. It makes increments count once, so the update is resent after an unknown outcome. */
+  /** True or any unique text. It makes the update take effect once, so it is resent after an unknown outcome. */
   once?: boolean | string;
   /** Limits the removals to what this read returned. */
   seen?: Versioned<MapValue>;
 }
 
 const MAP_TYPE = "application/vnd.coterie.map+json";
+/** The same in every client, because a repeated request id needs the same changes. */
+const UNUSED_FLAG = "coterie-expiry-only-7c1e5b0a";
 
 /** A node accepts only short ids of a few characters, so any other is hashed. */
 export function requestId(once: boolean | string = false, header?: string): string | undefined {
@@ -73,7 +75,7 @@ export function effectiveChanges(
   }
   if (!isEmpty(changes)) return changes;
   // A node rejects an empty update, so an expiry alone is sent with a removal of nothing.
-  return hasExpiry ? { disable: [randomUUID()] } : undefined;
+  return hasExpiry ? { disable: [UNUSED_FLAG] } : undefined;
 }
 
 /** Maps of counters, sets, registers and flags, which merge concurrent updates by themselves. */
@@ -85,23 +87,12 @@ export class MapBucket extends Keys<MapValue> {
     const scope = this.scope.begin(call);
     const target = this.target(key);
     const id = requestId(once, scope.header(REQUEST_ID));
-    const request = (document?: MapChanges) => document && jsonRequest("POST", target, document);
-    const hasExpiry = Object.keys(headers).length > 0;
-    let write = request(effectiveChanges(changes, hasExpiry, seen));
-    let context = seen?.version;
-    let resend = id !== undefined;
-    let lacksOverlap: boolean | undefined;
-    if (write && id && !seen && (changes.remove || changes.disable || changes.clear)) {
-      // Without a context, an attempt that a frozen node runs late would remove newer additions.
-      const read = await this.readBeforeWrite(scope.without("coterie-r"), target);
-      ({ context, lacksOverlap } = read);
-      if (read.lacksPrimaries) resend = false;
-      else if (!context) write = request(effectiveChanges(changes, hasExpiry, { key }));
-    }
+    const effective = effectiveChanges(changes, Object.keys(headers).length > 0, seen);
+    if (!effective) return;
     if (id) headers[REQUEST_ID] = id;
-    if (context) headers[CONTEXT] = context;
-    const reply = write && (await this.send(scope, write, headers, resend));
-    this.reportPartial(lacksOverlap || (reply && PARTIAL in reply.headers));
+    if (seen?.version) headers[CONTEXT] = seen.version;
+    const reply = await this.send(scope, jsonRequest("POST", target, effective), headers, id !== undefined);
+    this.reportPartial(PARTIAL in reply.headers);
   }
 
   protected decode(sibling: Sibling, key: string): Decoded<MapValue> {

@@ -8,6 +8,7 @@ import {
   permanent,
   problem,
   problemFields,
+  resentAfter,
   UnavailableError,
 } from "./errors.js";
 import { type Exchange, type HeaderFields, isFromNode, isReply, type Message, type Reply } from "./http.js";
@@ -35,11 +36,12 @@ const describeForeign = (status: number) =>
 export type RetryTimes = Record<string, number>;
 
 export interface Request extends Message {
-  /** Whether a write may be repeated after an unknown outcome, or how to find that out. */
-  resend?: boolean | ((ended: AbortSignal) => Promise<boolean>);
-  onResend?: () => void;
-  /** For a write that adds a value. */
+  /** Whether a write may be repeated after an unknown outcome. */
+  resend?: boolean;
+  onResend?: (earlierFailures: string) => void;
   tag?: AttemptTag;
+  /** Returns the body of each attempt after the first. */
+  nextBody?: () => Uint8Array;
   /** A POST that only reads. */
   isRead?: boolean;
   /** A request for one key, whose absence is no error. */
@@ -136,9 +138,7 @@ class Call {
   private hasUnknownOutcome = false;
   /** A discovered address whose rejection the given URLs have to confirm. */
   private rejectedBy: Member | undefined;
-  private mayResend: boolean;
-  private resendLookup: Promise<void> | undefined;
-  private lookupEnd: AbortController | undefined;
+  private readonly mayResend: boolean;
   wake = () => {};
 
   constructor(
@@ -176,16 +176,11 @@ class Call {
           this.rejectedBy?.suspend();
           return result;
         }
-        if (!this.hasAttemptsLeft()) throw result;
-        if (this.mayHaveApplied) {
-          await this.waitFor(this.lookUpResend(), this.endsAt);
-          if (!this.mayResend || !this.hasAttemptsLeft()) throw result;
-        }
+        if (!this.hasAttemptsLeft() || (this.mayHaveApplied && !this.mayResend)) throw result;
         if (!(this.tried.at(-1) instanceof Member)) await this.pause(backoffMs(this.tried.length));
       }
     } finally {
       for (const attempt of this.running) this.abort(attempt);
-      this.lookupEnd?.abort();
     }
   }
 
@@ -227,17 +222,20 @@ class Call {
   /** Only the first attempt is routed, so that the given URLs decide every call that it fails. */
   private firstReplica(): Node | undefined {
     if (this.tried.length > 0) return undefined;
-    const isRepeatable = this.isRead || (this.mayResend && this.transport.attempts > 1);
+    // A node may reject the resend of a value or a delete, as with last-write-wins.
+    const mayBeRejected = this.request.tag && ["PUT", "DELETE"].includes(this.request.method);
+    const isRepeatable = this.isRead || (this.mayResend && this.transport.attempts > 1 && !mayBeRejected);
     const replica = this.router?.replicaFor(this.request.target, isRepeatable);
     if (replica instanceof Member) this.endsAt += this.timeoutMs;
     return replica;
   }
 
   private start(node: Node, endsAt: number): Attempt {
-    const { method, target, body, tag } = this.request;
+    const { method, target, tag, nextBody } = this.request;
+    const body = nextBody && this.tried.length > 0 ? nextBody() : this.request.body;
     const { headers } = this;
-    if (tag) headers[ATTEMPT] = tag.header;
-    if (this.hasUnknownOutcome || this.running.length > 0) this.request.onResend?.();
+    if (tag) headers[ATTEMPT] = tag.header();
+    if (this.hasUnknownOutcome || this.running.length > 0) this.request.onResend?.(this.describeFailures());
     const exchange = node.connect({ method, target, headers, body }, (result) => {
       this.settle(attempt, result);
     });
@@ -289,7 +287,6 @@ class Call {
     const mustAbandon = this.mayResend && this.request.tag !== undefined;
     if (isStuck && (mustAbandon || mayAbandon || !attempt.exchange.wasSent())) this.abort(attempt);
     else if (isStuck ? this.mayResend : this.transport.hedges.tryHedge()) this.start(other, this.attemptEnd());
-    else void this.lookUpResend();
   }
 
   private finish({ node, startedAt, exchange }: Attempt, reply: Reply | Error): Reply | CoterieError {
@@ -322,8 +319,13 @@ class Call {
     const pauseMs = Math.min(retryAfterMs, MAX_RETRY_AFTER_MS);
     if (pauseMs > 0) this.notBefore[node.url] = performance.now() + pauseMs + backoffMs(this.tried.length);
     // A prefix delete has to count what a failed page has deleted.
-    if (!isRetriable(status) || retryAfterMs > MAX_RETRY_AFTER_MS || fields.deleted) throw error;
-    if (isUnknownOutcome(status, fields)) this.onUnknownOutcome();
+    if (!isRetriable(status) || retryAfterMs > MAX_RETRY_AFTER_MS || fields.deleted) {
+      throw this.hasUnknownOutcome ? resentAfter(error, this.describeFailures()) : error;
+    }
+    if (isUnknownOutcome(status, fields)) {
+      this.onUnknownOutcome();
+      this.failures[node.url] = `${node.url}: ${error.message}`;
+    }
     return error;
   }
 
@@ -336,8 +338,7 @@ class Call {
     node.hasFailed = true;
     if (wasSent) this.onUnknownOutcome();
     this.failures[node.url] = `${node.url}: ${cause.message || cause.code || "cannot connect"}`;
-    const detail = Object.values(this.failures).join("; ");
-    const error = new UnavailableError("unreachable", detail, 0, this.mayHaveApplied, cause);
+    const error = new UnavailableError("unreachable", this.describeFailures(), 0, this.mayHaveApplied, cause);
     return isCertificateError(cause) ? permanent(error) : error;
   }
 
@@ -350,18 +351,8 @@ class Call {
     return this.hasUnknownOutcome || (!this.isRead && this.running.some(({ exchange }) => exchange.wasSent()));
   }
 
-  private async lookUpResend(): Promise<void> {
-    if (typeof this.request.resend !== "function") return;
-    this.lookupEnd ??= new AbortController();
-    this.resendLookup ??= this.request.resend(this.lookupEnd.signal).then(
-      (isSafe) => {
-        this.mayResend = isSafe;
-      },
-      () => {
-        this.resendLookup = undefined;
-      },
-    );
-    await this.resendLookup;
+  private describeFailures(): string {
+    return Object.values(this.failures).join("; ");
   }
 
   private sleep(ms: number): Promise<void> {

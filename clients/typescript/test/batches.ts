@@ -51,7 +51,7 @@ test("a batch keeps no request that a flush has finished", async () => {
   assert.equal(keys(), null);
 });
 
-test("an increment with an unknown outcome fails once its id has expired", async (context) => {
+test("a write with an unknown outcome fails once it is too old", async (context) => {
   let [minutes, status] = [0, 429];
   context.mock.method(Date, "now", () => minutes * 60_000);
   const nodes = new FakeNodes(({ body }) => body.replace(/.+/g, `{"status":${status}}`));
@@ -60,13 +60,15 @@ test("an increment with an unknown outcome fails once its id has expired", async
   const batch = client.batch().update(maps, "old", VISIT);
   await batch.flush();
   [minutes, status] = [60, 503];
-  await batch.update(maps, "flag", { enable: ["a"] }).flush();
+  await batch.delete(maps, "deleted").flush();
   minutes = 69;
   assert.ok((await batch.update(maps, "young", VISIT).flush()).every(({ pending }) => pending));
   [minutes, status] = [70, 204];
-  const [old, ...others] = await batch.flush();
+  const [old, deleted, ...others] = await batch.flush();
   assert.deepEqual([old.error?.code, old.error?.mayHaveApplied, old.pending], ["id-expired", true, undefined]);
-  assert.equal(keysOf(others.filter(({ error }) => !error)), "flag,young");
+  assert.equal(deleted.error?.code, "id-expired");
+  assert.equal(keysOf(others.filter(({ error }) => !error)), "young");
+  assert.match(nodes.requests.at(-1)?.body ?? "", /;age=60000"/);
   assert.doesNotMatch(nodes.requests.at(-1)?.body ?? "", /"old"/);
   assert.deepEqual(await batch.flush(), []);
 });

@@ -1,15 +1,16 @@
 // What a resend and a repeated call send, against mock nodes.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type ClientOptions, Coterie, type Options } from "coterie-client";
+import { Coterie } from "coterie-client";
 import { FakeNodes, mock, named, VISIT } from "./mock.js";
-
-const SIBLINGS = '{"conflict":"siblings"}';
 
 /** Replaces the random ids by letters, in the order of their first use. */
 function lettered(tags: unknown[]): string {
   const ids = [...new Set(tags.join().match(/\b[0-9a-f]{16}\b/g))];
-  return ids.reduce((all, id, index) => all.replaceAll(id, "abcdefgh".charAt(index)), tags.join(" "));
+  return ids.reduce(
+    (all, id, index) => all.replaceAll(id, "abcdefgh".charAt(index)),
+    tags.join(" ").replace(/;age=\d+/g, "+"),
+  );
 }
 
 test("each write that may be resent has a new id, never that of a default header", async (context) => {
@@ -35,34 +36,13 @@ test("each write that may be resent has a new id, never that of a default header
   assert.equal(lettered(tags), "none none own.7");
 });
 
-test("an overwrite or a delete reads first only if it may be resent", async () => {
-  const sent = async (client: ClientOptions, options: Options) => {
-    const nodes = new FakeNodes(() => new Response(null, { status: 204, headers: { "coterie-context": "seen" } }));
-    const bucket = nodes.client(client).bucket<number>("b", options);
-    await bucket.overwrite("k", 1);
-    await bucket.delete("k");
-    return nodes.requests.map(
-      ({ method, headers }) => method + (headers.get("coterie-overwrite") === "true" ? "!" : ""),
-    );
-  };
-  assert.deepEqual(await sent({}, {}), ["HEAD", "PUT", "HEAD", "DELETE"]);
-  assert.deepEqual(await sent({}, { resend: false }), ["PUT!", "DELETE!"]);
-  assert.deepEqual(await sent({ attempts: 1 }, {}), ["PUT!", "DELETE!"]);
-});
-
-test("the number rises only after an unknown outcome, of a whole part or of its lines", async (context) => {
-  const tags: unknown[] = [];
-  const script = [429, 504, 429, '{"status":503}', '{"status":429}', '{"status":204}'];
-  const { url } = await mock(context, ({ method, headers }, response) => {
-    if (method === "GET") return response.end(SIBLINGS);
-    tags.push(headers["coterie-attempt"]);
-    const next = script.shift();
-    return typeof next === "number" ? response.writeHead(next).end() : response.end(`${next}\n${next}`);
-  });
-  const client = new Coterie(url);
-  const bucket = client.bucket<number>("b", Math.max);
-  await client.batch().add(bucket, "k", 1).add(bucket, "other", 1).sendOrFail();
-  assert.equal(lettered(tags), "a.1 a.1 a.2 a.2 a.3 a.3");
+test("the rejection of a resend names the first failure", async () => {
+  const script = [504, 400, 504, '{"status":409}'];
+  const client = new FakeNodes(() => script.shift()).client();
+  const bucket = client.bucket<number>("b");
+  const expected = { mayHaveApplied: true, message: /resent after .*http-504/ };
+  await assert.rejects(bucket.delete("k"), expected);
+  await assert.rejects(client.batch().delete(bucket, "k").sendOrFail(), expected);
 });
 
 test("the attempt on a frozen node is abandoned before the next one is sent", async () => {
@@ -74,11 +54,11 @@ test("the attempt on a frozen node is abandoned before the next one is sent", as
       events.push(new Headers(headers).get("coterie-attempt"));
       signal?.addEventListener("abort", () => events.push("abandoned"));
     }
-    return new URL(url).port === frozen ? new Promise<never>(() => {}) : named(new Response(SIBLINGS));
+    return new URL(url).port === frozen ? new Promise<never>(() => {}) : named(new Response("{}"));
   };
   const client = new Coterie(["http://127.0.0.1:1", "http://127.0.0.1:2"], { fetch, timeoutMs: 3_600_000 });
   await client.bucket<number>("b", Math.max).add("k", 1);
-  assert.equal(lettered(events), "a.1 abandoned a.2");
+  assert.equal(lettered(events), "a.1 abandoned a.2+");
 });
 
 test("concurrent sends of a batch take turns, and return each result once", async () => {
@@ -96,7 +76,7 @@ test("concurrent sends of a batch take turns, and return each result once", asyn
 });
 
 test("a cancelled batch drops the parts and reads that have succeeded", async () => {
-  const script = ['{"status":200}', undefined, 504, SIBLINGS, '{"status":204}\n{"status":204}'];
+  const script = ['{"status":200}', undefined, 504, '{"status":204}\n{"status":204}'];
   const controller = new AbortController();
   const client = new FakeNodes(() => script.shift()).on("waiting", () => controller.abort()).client();
   const bucket = client.bucket<number>("b", Math.max, { w: 1 });

@@ -3,6 +3,7 @@ package coterie.cli.api;
 import coterie.client.internal.AttemptTag;
 import coterie.cluster.environment.Backoff;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -62,15 +63,15 @@ public final class Retries {
                 !method.equals("POST")
                         || isBatch
                         || headers.containsKey(ApiClient.REQUEST_ID_HEADER);
-        AttemptTag tag = new AttemptTag();
+        AttemptTag tag = new AttemptTag(InstantSource.system());
         Map<String, String> named = new LinkedHashMap<>(headers);
         Step<T, RuntimeException> attempt =
                 () -> {
                     if (!method.equals("GET") && target.startsWith("/v1/strong")) {
                         // All attempts keep the id of the first.
-                        named.putIfAbsent(ApiClient.REQUEST_ID_HEADER, tag.headerValue());
+                        named.putIfAbsent(ApiClient.REQUEST_ID_HEADER, tag.withoutAge());
                     } else if (!method.equals("GET") && (isBatch || target.startsWith("/v1/kv/"))) {
-                        named.put(AttemptTag.HEADER, tag.headerValue());
+                        named.put(AttemptTag.HEADER, tag.withoutAge());
                     }
                     return send.apply(named);
                 };

@@ -3,9 +3,9 @@ package coterie.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.client.internal.AttemptTag;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -18,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -40,16 +41,14 @@ public final class Batch {
     private static final Set<String> ADDITIVE_FIELDS =
             Set.of("op", "bucket", "key", "id", "increment", "add", "enable");
 
-    /** A node keeps a request id for 10 minutes. The last of them is left for the resend itself. */
+    /** A node remembers a write for 10 minutes. The last of them is left for the resend itself. */
     private static final long MAX_ID_AGE_MILLIS = 9 * 60_000;
 
-    enum Trait {
+    enum Kind {
         READ,
-        /** It can be sent twice to a bucket that keeps siblings. */
-        REPEATABLE,
         /** It has only {@link #ADDITIVE_FIELDS}. */
         ADDITIVE,
-        INCREMENT
+        OTHER_WRITE
     }
 
     /**
@@ -59,18 +58,18 @@ public final class Batch {
      * @param value the value of a put, or null
      * @param line the request as a line of NDJSON, or null if there is nothing to send
      * @param failure why it has last failed, with an unknown outcome if any call has left one
-     * @param sentAtMillis when the earliest flush that may have applied it has sent it
+     * @param tag that of the earliest part that may have applied it
      */
     @SuppressWarnings("ArrayRecordComponent") // records of this type are never compared
     record Item(
             Coterie view,
             Bucket<?> bucket,
             String key,
-            Set<Trait> traits,
+            Kind kind,
             byte @Nullable [] value,
             byte @Nullable [] line,
             @Nullable CoterieException failure,
-            long sentAtMillis) {
+            AtomicReference<@Nullable AttemptTag> tag) {
         String target() {
             return bucket.request("GET", key).target();
         }
@@ -80,11 +79,7 @@ public final class Batch {
         }
 
         boolean isRead() {
-            return traits.contains(Trait.READ);
-        }
-
-        boolean isRepeatable() {
-            return traits.contains(Trait.REPEATABLE);
+            return kind == Kind.READ;
         }
 
         boolean isUnknown() {
@@ -97,29 +92,20 @@ public final class Batch {
         }
 
         boolean commutesWith(Item other) {
-            return (isRead() && other.isRead())
-                    || (traits.contains(Trait.ADDITIVE) && other.traits.contains(Trait.ADDITIVE));
+            return kind == other.kind && kind != Kind.OTHER_WRITE;
         }
 
         Item withFailure(CoterieException cause) {
-            return new Item(view, bucket, key, traits, value, line, cause, sentAtMillis);
+            return new Item(view, bucket, key, kind, value, line, cause, tag);
         }
 
-        Item sentAt(long nowMillis) {
-            return isUnknown()
-                    ? this
-                    : new Item(view, bucket, key, traits, value, line, failure, nowMillis);
-        }
-
-        /** Whether it is an increment that a resend could count twice. */
-        boolean hasExpiredId(long nowMillis) {
-            return traits.contains(Trait.INCREMENT)
-                    && isUnknown()
-                    && nowMillis - sentAtMillis > MAX_ID_AGE_MILLIS;
+        /** Whether the nodes may no longer remember its earlier attempts. */
+        boolean isTooOldToResend() {
+            AttemptTag earliest = tag.get();
+            return earliest != null && earliest.ageMillis() > MAX_ID_AGE_MILLIS;
         }
     }
 
-    /** The wall clock, because a monotonic one stops while the machine is suspended. */
     private final InstantSource clock;
 
     private final Coterie client;
@@ -180,7 +166,6 @@ public final class Batch {
 
     /** Adds a {@linkplain Bucket#delete(String) delete of the key's values}. */
     public Batch delete(Bucket<?> bucket, String key) {
-        // Like an overwrite, it has no context, so it is not repeatable.
         return append(newEntry("delete", bucket, key).put("overwrite", true), bucket, key, null);
     }
 
@@ -188,7 +173,7 @@ public final class Batch {
     public <T> Batch delete(Bucket<T> bucket, Versioned<T> previous) {
         if (previous.version() == null) {
             // A delete without a context would also remove values written after the read.
-            return append(bucket, previous.key(), EnumSet.of(Trait.REPEATABLE), null, null);
+            return append(bucket, previous.key(), Kind.OTHER_WRITE, null, null);
         }
         ObjectNode entry =
                 newEntry("delete", bucket, previous.key()).put("context", previous.version());
@@ -200,34 +185,25 @@ public final class Batch {
         return get(maps.bucket(), key);
     }
 
-    /**
-     * Adds an {@linkplain MapBucket#update update of a map}. After an unknown outcome, only another
-     * flush repeats it.
-     */
+    /** Adds an {@linkplain MapBucket#update update of a map}. */
     public Batch update(MapBucket maps, String key, Consumer<MapChanges> changes) {
         ObjectNode entry = newEntry("update", maps.bucket(), key);
         MapChanges update =
                 MapChanges.of(changes, () -> UUID.randomUUID().toString())
                         .carrying(maps.bucket().expiry());
         if (update.isEmpty()) {
-            return append(maps.bucket(), key, EnumSet.of(Trait.ADDITIVE), null, null);
+            return append(maps.bucket(), key, Kind.ADDITIVE, null, null);
+        }
+        if (client.including(maps.bucket().client()).allowsResends()) {
+            update.once();
         }
         update.addTo(entry);
         maps.bucket().expiry().addTo(entry);
-        Set<Trait> traits = EnumSet.of(Trait.ADDITIVE);
-        entry.fieldNames()
-                .forEachRemaining(field -> {
-                    if (!ADDITIVE_FIELDS.contains(field)) {
-                        traits.remove(Trait.ADDITIVE);
-                    }
-                });
-        if (entry.has("increment")) {
-            traits.add(Trait.INCREMENT);
-            if (!entry.has("id") && client.including(maps.bucket().client()).allowsResends()) {
-                entry.put("id", UUID.randomUUID().toString());
-            }
-        }
-        return append(maps.bucket(), key, traits, null, entry);
+        boolean isAdditive =
+                entry.properties().stream()
+                        .allMatch(field -> ADDITIVE_FIELDS.contains(field.getKey()));
+        return append(
+                maps.bucket(), key, isAdditive ? Kind.ADDITIVE : Kind.OTHER_WRITE, null, entry);
     }
 
     private static ObjectNode newEntry(String op, Bucket<?> bucket, String key) {
@@ -243,25 +219,21 @@ public final class Batch {
             entry.put("base64", value);
             bucket.expiry().addTo(entry);
         }
-        Set<Trait> traits = EnumSet.noneOf(Trait.class);
-        if (entry.path("op").asText().equals("get")) {
-            traits.add(Trait.READ);
-        }
-        if (!entry.has("overwrite")) {
-            traits.add(Trait.REPEATABLE);
-        }
-        return append(bucket, key, traits, value, entry);
+        boolean isRead = entry.path("op").asText().equals("get");
+        return append(bucket, key, isRead ? Kind.READ : Kind.OTHER_WRITE, value, entry);
     }
 
     private synchronized Batch append(
             Bucket<?> bucket,
             String key,
-            Set<Trait> traits,
+            Kind kind,
             byte @Nullable [] value,
             @Nullable ObjectNode entry) {
         byte[] line = entry == null ? null : (entry + "\n").getBytes(UTF_8);
         Coterie view = client.including(bucket.client());
-        pending.put(nextPosition++, new Item(view, bucket, key, traits, value, line, null, 0));
+        pending.put(
+                nextPosition++,
+                new Item(view, bucket, key, kind, value, line, null, new AtomicReference<>()));
         return this;
     }
 
@@ -271,8 +243,8 @@ public final class Batch {
      * next flush sends it. Later requests for its key wait with it.
      *
      * <p>A flush begins once the batch's earlier flushes have ended. Each request has the options
-     * of its bucket, and of the view that created the batch. Each increment has a {@linkplain
-     * MapChanges#once() request id}, so that a resend counts once. If its outcome is still unknown
+     * of its bucket, and of the view that created the batch. A write takes effect once, so each map
+     * update has a {@linkplain MapChanges#once() request id}. If a write's outcome is still unknown
      * after 9 minutes, it fails with the code {@code id-expired}. With {@link
      * Options#withoutResends}, the batch adds no ids, and an unknown outcome is final.
      *
@@ -378,9 +350,7 @@ public final class Batch {
                             item.isUnknown() ? earlier.asUnknown() : earlier.asNotApplied();
                     results.put(position, new Result(item, List.of(), null, failure).asPending());
                 } else {
-                    Item next = item.sentAt(clock.millis());
-                    pending.replace(position, next);
-                    ready.put(position, next);
+                    ready.put(position, item);
                 }
             });
             CompletableFuture<Void> step =
@@ -392,7 +362,7 @@ public final class Batch {
         private void store(SortedMap<Long, Item> items, List<Result> outcomes) {
             Iterator<Result> next = outcomes.iterator();
             items.forEach((position, item) -> {
-                Result result = item.isUnknown() ? next.next().afterResend() : next.next();
+                Result result = next.next();
                 if (result.failure != null && !item.endsWith(result.failure)) {
                     heldKeys.put(item.bucketAndKey(), result.failure);
                     result = result.asPending();
@@ -423,10 +393,8 @@ public final class Batch {
                     if (failure == null) {
                         pending.remove(positions.get(i));
                     } else {
-                        CoterieException overall =
-                                items.get(i).isUnknown() ? failure.asUnknown() : failure;
                         pending.computeIfPresent(
-                                positions.get(i), (position, item) -> item.withFailure(overall));
+                                positions.get(i), (position, item) -> item.withFailure(failure));
                     }
                 };
         return new BatchSender(clock, items, listener).send();
@@ -509,10 +477,15 @@ public final class Batch {
         }
 
         /** A failure does not undo the earlier attempt, whose outcome is unknown. */
-        Result afterResend() {
+        Result afterResend(@Nullable CoterieException earlier) {
             return failure == null
                     ? new Result(item, values, context, null, true, isPartial, false)
-                    : new Result(item, values, context, failure.asUnknown());
+                    : new Result(
+                            item,
+                            values,
+                            context,
+                            failure.resentAfter(earlier == null ? null : earlier.getMessage())
+                                    .asUnknown());
         }
 
         /** Whether this write succeeded after it was {@linkplain Tracked#resent resent}. */

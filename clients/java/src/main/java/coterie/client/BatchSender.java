@@ -1,9 +1,12 @@
 package coterie.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Batch.Item;
+import coterie.client.Batch.Kind;
 import coterie.client.Batch.Result;
 import coterie.client.DocumentCodec.Value;
 import coterie.client.RequestDispatcher.Mode;
@@ -122,11 +125,7 @@ final class BatchSender {
     }
 
     private CompletableFuture<Void> send(List<Integer> part) {
-        boolean hasRepeatablePut =
-                part.stream()
-                        .map(items::get)
-                        .anyMatch(item -> item.value() != null && item.isRepeatable());
-        return endWithBatch(send(part, hasRepeatablePut ? viewOf(part).newAttemptTag() : null, 1));
+        return endWithBatch(send(part, 1));
     }
 
     private Coterie viewOf(List<Integer> part) {
@@ -161,30 +160,32 @@ final class BatchSender {
         return parts;
     }
 
-    private CompletableFuture<Void> send(
-            List<Integer> requests, @Nullable AttemptTag tag, int attempt) {
+    private CompletableFuture<Void> send(List<Integer> requests, int attempt) {
         List<Integer> part = failExpired(requests);
         if (part.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        part.forEach(i -> body.writeBytes(Objects.requireNonNull(items.get(i).line())));
+        Coterie client = viewOf(part);
+        boolean isRead = part.stream().allMatch(i -> items.get(i).isRead());
+        AttemptTag tag = !isRead && client.allowsResends() ? new AttemptTag(clock) : null;
+        List<Line> lines = part.stream().map(i -> beginAttempt(i, tag)).toList();
         Request request =
                 Request.of("POST", "/v1/batch")
                         .with(Bucket.OVERWRITE_HEADER, "false")
-                        .withBody("application/x-ndjson", body.toByteArray());
-        Coterie client = viewOf(part);
+                        .withBody("application/x-ndjson", nextBody(lines));
         Coterie partClient =
                 client.withTimeout(
                         client.timeout().multipliedBy(1 + part.size() / REQUESTS_PER_TIMEOUT));
-        boolean isRead = part.stream().allMatch(i -> items.get(i).isRead());
         CallPlan plan =
                 new CallPlan(
-                        isRead ? Set.of(Mode.READ_ONLY) : Set.of(),
+                        isRead
+                                ? Set.of(Mode.READ_ONLY)
+                                : client.resendsWrites() ? Set.of(Mode.TAGGED) : Set.of(),
                         // A retry does not insist on the replica that has failed.
                         attempt == 1 ? routes[part.get(0)] : request.target(),
-                        mode -> mayResend(mode, part),
-                        tag);
+                        tag,
+                        part.stream().anyMatch(this::isUnknown) ? () -> nextBody(lines) : null,
+                        null);
         CoterieException cancelled =
                 new CoterieException(0, "interrupted", "the batch was cancelled", true, null);
         part.stream()
@@ -198,19 +199,50 @@ final class BatchSender {
                     }
                     List<Integer> candidates =
                             failure == null
-                                    ? recordResults(part, response, tag)
+                                    ? recordResults(part, response)
                                     : recordFailure(part, CoterieException.of(failure));
-                    return () -> retry(candidates, tag, attempt);
+                    return () -> retry(candidates, attempt);
                 });
         return Cancellation.compose(next, Supplier::get);
     }
 
+    /**
+     * A request in a part.
+     *
+     * @param resent the tag of the earlier attempts, or null if none may have applied
+     */
+    private record Line(Item item, @Nullable AttemptTag resent) {}
+
+    private Line beginAttempt(int i, @Nullable AttemptTag tag) {
+        Item item = items.get(i);
+        if (isUnknown(i)) {
+            return new Line(item, item.tag().get());
+        }
+        item.tag().set(tag);
+        return new Line(item, null);
+    }
+
+    private static byte[] nextBody(List<Line> lines) {
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        for (Line line : lines) {
+            body.write('{');
+            if (line.resent() != null) {
+                // Additive updates of one key can share a part, and must not share an attempt id.
+                // They have request ids.
+                String attempt = line.resent().resend(line.item().kind() != Kind.ADDITIVE);
+                body.writeBytes(("\"attempt\":\"" + attempt + "\",").getBytes(UTF_8));
+            }
+            byte[] json = Objects.requireNonNull(line.item().line());
+            body.write(json, 1, json.length - 1);
+        }
+        return body.toByteArray();
+    }
+
     /** Returns the other requests. */
     private List<Integer> failExpired(List<Integer> requests) {
-        long nowMillis = clock.millis();
         List<Integer> others = new ArrayList<>();
         for (int i : requests) {
-            if (items.get(i).hasExpiredId(nowMillis)) {
+            if (isUnknown(i) && items.get(i).isTooOldToResend()) {
                 store(
                         i,
                         new Result(items.get(i), List.of(), null, CoterieException.idExpired()),
@@ -235,18 +267,13 @@ final class BatchSender {
                 .thenCompose(_ -> ended.isDone() ? ended : send(part.subList(middle, part.size())));
     }
 
-    private CompletableFuture<Void> retry(
-            List<Integer> candidates, @Nullable AttemptTag tag, int attempt) {
-        return Cancellation.compose(
-                retriableRequests(candidates),
-                retries ->
-                        retries.isEmpty() || attempt >= viewOf(retries).attempts()
-                                ? CompletableFuture.completedFuture(null)
-                                : Cancellation.compose(
-                                        Threads.pause(
-                                                RETRY_PAUSE.plus(
-                                                        RetryPauses.afterFailure(attempt))),
-                                        _ -> send(retries, tag, attempt + 1)));
+    private CompletableFuture<Void> retry(List<Integer> candidates, int attempt) {
+        List<Integer> retries = candidates.stream().filter(this::canRetry).toList();
+        return retries.isEmpty() || attempt >= viewOf(retries).attempts()
+                ? CompletableFuture.completedFuture(null)
+                : Cancellation.compose(
+                        Threads.pause(RETRY_PAUSE.plus(RetryPauses.afterFailure(attempt))),
+                        _ -> send(retries, attempt + 1));
     }
 
     /**
@@ -273,45 +300,31 @@ final class BatchSender {
         if (wasResent) {
             items.get(i).view().options().resends().report();
         }
-        results[i] = wasResent ? result.afterResend() : result;
+        results[i] = wasResent ? result.afterResend(isUnknown(i) ? lastFailure(i) : null) : result;
         listener.accept(i, results[i].failure().orElse(null));
     }
 
-    private boolean isUnknown(int i) {
-        return results[i] != null && results[i].isUnknown();
+    /** In this flush, or else in an earlier one. */
+    private @Nullable CoterieException lastFailure(int i) {
+        return results[i] == null ? items.get(i).failure() : results[i].failure().orElse(null);
     }
 
-    /** Whether all of these requests may be sent again after an unknown outcome. */
-    private CompletableFuture<Boolean> mayResend(Mode mode, List<Integer> requests) {
-        List<Item> writes =
-                requests.stream().map(items::get).filter(item -> !item.isRead()).toList();
-        CompletableFuture<Boolean> all =
-                CompletableFuture.completedFuture(writes.stream().allMatch(Item::isRepeatable));
-        for (String bucket :
-                writes.stream().map(item -> item.bucket().name()).distinct().toList()) {
-            all =
-                    all.thenCompose(isSafe ->
-                            isSafe
-                                    ? endWithBatch(viewOf(requests).mayResendTo(bucket, mode))
-                                    : CompletableFuture.completedFuture(false));
-        }
-        return all;
+    private boolean isUnknown(int i) {
+        CoterieException failure = lastFailure(i);
+        return failure != null && failure.mayHaveApplied();
     }
 
     /** Stores the results, and returns the requests to consider for a retry. */
-    private List<Integer> recordResults(
-            List<Integer> part, Response response, @Nullable AttemptTag tag) {
+    private List<Integer> recordResults(List<Integer> part, Response response) {
         if (response.status() != 200) {
             return recordFailure(part, response.problem());
         }
         byte[] body = response.body();
-        boolean hasUnknownOutcome = false;
         int position = 0;
         try (JsonParser parser = DocumentCodec.JSON.createParser(body)) {
             for (; position < part.size(); position++) {
                 int i = part.get(position);
-                Result result = readResult(items.get(i), parser, body);
-                hasUnknownOutcome |= result.isUnknown();
+                Result result = readResult(items.get(i), parser, response);
                 store(i, result, response.earlierAttemptMayHaveApplied());
             }
         } catch (IOException e) {
@@ -319,21 +332,10 @@ final class BatchSender {
                     part.subList(position, part.size()),
                     CoterieException.unreachable("the response is incomplete", e, true));
         }
-        if (hasUnknownOutcome && tag != null) {
-            tag.onUnknownOutcome();
-        }
         return part;
     }
 
-    private CompletableFuture<List<Integer>> retriableRequests(List<Integer> part) {
-        List<Integer> unknown =
-                part.stream().filter(i -> isUnknown(i) && items.get(i).isRepeatable()).toList();
-        return mayResend(Mode.INTERNAL, unknown)
-                .exceptionally(failure -> false)
-                .thenApply(mayResend -> part.stream().filter(i -> canRetry(i, mayResend)).toList());
-    }
-
-    private Result readResult(Item item, JsonParser parser, byte[] body) throws IOException {
+    private Result readResult(Item item, JsonParser parser, Response response) throws IOException {
         int status = 0;
         String context = null;
         JsonNode problem = null;
@@ -352,7 +354,7 @@ final class BatchSender {
                 case "partialRead" -> partialRead = parser.getText();
                 case "context" -> context = parser.getText();
                 case "problem" -> problem = parser.readValueAsTree();
-                case "siblings" -> values = DocumentCodec.readSiblings(parser, body);
+                case "siblings" -> values = DocumentCodec.readSiblings(parser, response.body());
                 default -> parser.skipChildren();
             }
         }
@@ -365,7 +367,8 @@ final class BatchSender {
                     item,
                     List.of(),
                     null,
-                    CoterieException.of(status, problem, item.isRead(), false));
+                    CoterieException.of(status, problem, item.isRead(), false)
+                            .resentAfter(response.earlierFailures()));
         }
         // A partial read or map update has only partialRead.
         boolean isRejected =
@@ -379,8 +382,8 @@ final class BatchSender {
         return isPartial || partialRead != null ? result.asPartial() : result;
     }
 
-    private boolean canRetry(int i, boolean mayResend) {
-        return (!isUnknown(i) || (mayResend && items.get(i).isRepeatable()))
+    private boolean canRetry(int i) {
+        return (!isUnknown(i) || items.get(i).view().resendsWrites())
                 && results[i]
                         .failure()
                         .filter(failure -> CoterieException.isRetriable(failure.status()))

@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
@@ -97,8 +96,8 @@ public final class Bucket<T> {
     }
 
     /**
-     * Gives a key's value, or each of its live siblings, a new time to live. A concurrent write or
-     * delete wins over it.
+     * Gives a key's value, or each of its live siblings, a new time to live. A concurrent delete,
+     * or a write other than {@link #update}, wins over it.
      *
      * @return the new expiry time, or empty if the key has no value
      */
@@ -196,27 +195,29 @@ public final class Bucket<T> {
                     T value = change.apply(current.value());
                     return () ->
                             Cancellation.map(
-                                    Cancellation.compose(
-                                            exact.expiryOfUpdate(current, read),
-                                            kept -> withExpiry(kept).put(current, value)),
+                                    expiry.equals(WriteExpiry.BUCKET_DEFAULT)
+                                                    && current.value().isPresent()
+                                            ? putKeepingExpiry(current, value, read)
+                                            : put(current, value),
                                     written -> reportPartial(written, current.isPartial()));
                 });
     }
 
-    private CompletableFuture<WriteExpiry> expiryOfUpdate(Versioned<T> current, Response read) {
-        if (!expiry.equals(WriteExpiry.BUCKET_DEFAULT) || current.value().isEmpty()) {
-            return CompletableFuture.completedFuture(expiry);
-        }
-        if (WriteExpiry.reportedExpiry(read).isEmpty()) {
-            return CompletableFuture.completedFuture(WriteExpiry.NONE);
-        }
-        // No conflict reveals a touch of an ordinary key, and the write would undo it.
-        return Cancellation.map(
-                client.send(request("GET", current.key())),
-                again -> {
-                    Response latest = siblings(again).isEmpty() ? read : again;
-                    return WriteExpiry.keeping(true, WriteExpiry.reportedExpiry(latest));
-                });
+    private CompletableFuture<Versioned<T>> putKeepingExpiry(
+            Versioned<T> current, T value, Response read) {
+        WriteExpiry asRead = WriteExpiry.keeping(true, WriteExpiry.reportedExpiry(read));
+        return put(
+                current,
+                value,
+                write ->
+                        Cancellation.compose(
+                                send(WriteExpiry.KEEP.addTo(write)),
+                                // Nodes of 0.10 reject "keep". Delete this when their support ends.
+                                response ->
+                                        response.status() == 400
+                                                        && !response.earlierAttemptMayHaveApplied()
+                                                ? send(asRead.addTo(write))
+                                                : CompletableFuture.completedFuture(response)));
     }
 
     private Versioned<T> reportPartial(Versioned<T> written, boolean isPartial) {
@@ -229,12 +230,17 @@ public final class Bucket<T> {
      * siblings.
      */
     public CompletableFuture<Versioned<T>> put(Versioned<T> previous, T value) {
+        return put(previous, value, write -> send(expiry.addTo(write)));
+    }
+
+    private CompletableFuture<Versioned<T>> put(
+            Versioned<T> previous, T value, Function<Request, CompletableFuture<Response>> send) {
         RoundedReads.requireExact(previous);
         String type = codec.contentTypeAfter(previous);
         return Cancellation.write(
                 Cancellation.map(
-                        sendRepeatable(
-                                expiry.addTo(request("PUT", previous.key()))
+                        send.apply(
+                                request("PUT", previous.key())
                                         .with(CONTEXT_HEADER, previous.version())
                                         .with(
                                                 OVERWRITE_HEADER,
@@ -249,14 +255,10 @@ public final class Bucket<T> {
                                         type)));
     }
 
-    private CompletableFuture<Response> sendRepeatable(Request write) {
-        return client.send(
-                write,
-                new CallPlan(
-                        Set.of(),
-                        write.target(),
-                        mode -> client.mayResendTo(name, mode),
-                        write.method().equals("PUT") ? client.newAttemptTag() : null));
+    private CompletableFuture<Response> send(Request write) {
+        return client.resendsWrites()
+                ? client.send(write, RequestDispatcher.Mode.TAGGED)
+                : client.send(write);
     }
 
     /** Writes without a read. The value becomes a sibling of any existing one. */
@@ -273,11 +275,10 @@ public final class Bucket<T> {
      * code {@code partial}.
      */
     public CompletableFuture<Versioned<T>> overwrite(String key, T value) {
-        return Cancellation.write(
-                replaceAll(
-                        expiry.addTo(request("PUT", key))
-                                .withBody(codec.contentType(), codec.encode(value)),
-                        response -> replaced(key, Optional.of(value), response.successful())));
+        Request write =
+                expiry.addTo(request("PUT", key))
+                        .withBody(codec.contentType(), codec.encode(value));
+        return replaceAll(write, key, Optional.of(value));
     }
 
     /**
@@ -285,71 +286,23 @@ public final class Bucket<T> {
      * and also fails if no primary was read.
      */
     public CompletableFuture<Versioned<T>> delete(String key) {
-        return Cancellation.write(
-                replaceAll(
-                        request("DELETE", key),
-                        response ->
-                                response.isMissingKey()
-                                        ? new Versioned<>(key, Optional.empty(), null)
-                                        : replaced(key, Optional.empty(), response.successful())));
+        return replaceAll(request("DELETE", key), key, Optional.empty());
     }
 
-    private Versioned<T> replaced(String key, Optional<T> value, Response response) {
-        return new Versioned<>(key, value, response.header(CONTEXT_HEADER))
-                .markPartialIf(response.isPartial());
-    }
-
-    /**
-     * Reads the context first, so that the write can be resent. If the node did that read, an
-     * attempt that it ran late would replace newer values. The node still does it if this read
-     * lacks R primaries, because a write needs only W, and reports whether the result is partial.
-     * It also does it for a write that is never resent, which saves a round trip.
-     */
     private CompletableFuture<Versioned<T>> replaceAll(
-            Request write, Function<Response, Versioned<T>> toResult) {
-        if (!client.resendsWrites()) {
-            return Cancellation.map(replaceAtNode(write), toResult);
-        }
-        return Cancellation.compose(
-                client.send(Request.of("HEAD", write.target()).with(OVERLAP_HEADER, "true")),
-                read -> {
-                    if (read.lacksPrimaries()) {
-                        return Cancellation.map(replaceAtNode(write), toResult);
-                    }
-                    return Cancellation.map(
-                            replaceWhatWasRead(write, read),
-                            response -> reportPartial(toResult.apply(response), read.isPartial()));
-                });
-    }
-
-    private CompletableFuture<Response> replaceWhatWasRead(Request write, Response read) {
-        String context = read.header(CONTEXT_HEADER);
-        if (context != null) {
-            // Many concurrent overwrites can reach the sibling limit,
-            // which the node's own overwrite cannot.
-            return Cancellation.compose(
-                    sendRepeatable(write.with(CONTEXT_HEADER, context)),
-                    response ->
-                            response.status() == 409 && !response.earlierAttemptMayHaveApplied()
-                                    ? replaceAtNode(write)
-                                    : CompletableFuture.completedFuture(response));
-        }
-        return write.method().equals("DELETE")
-                ? CompletableFuture.completedFuture(read)
-                : sendRepeatable(write.with(OVERWRITE_HEADER, "false"));
-    }
-
-    private CompletableFuture<Response> replaceAtNode(Request write) {
-        boolean isDelete = write.method().equals("DELETE");
-        return Cancellation.map(
-                client.send(write.with(OVERWRITE_HEADER, "true")),
-                response -> {
-                    String read = response.header("Coterie-Partial-Read");
-                    if (response.isPartial() && !client.acceptsPartial(read, isDelete)) {
-                        throw CoterieException.partial();
-                    }
-                    return response;
-                });
+            Request write, String key, Optional<T> value) {
+        return Cancellation.write(
+                Cancellation.map(
+                        send(write.with(OVERWRITE_HEADER, "true")),
+                        response -> {
+                            String read = response.successful().header("Coterie-Partial-Read");
+                            if (response.isPartial()
+                                    && !client.acceptsPartial(read, value.isEmpty())) {
+                                throw CoterieException.partial();
+                            }
+                            return new Versioned<>(key, value, response.header(CONTEXT_HEADER))
+                                    .markPartialIf(response.isPartial());
+                        }));
     }
 
     /** Deletes exactly the values of a previous read or write. Concurrent values remain. */
@@ -360,7 +313,7 @@ public final class Bucket<T> {
         }
         return Cancellation.write(
                 Cancellation.map(
-                        sendRepeatable(
+                        send(
                                 request("DELETE", previous.key())
                                         .with(CONTEXT_HEADER, previous.version())),
                         response ->

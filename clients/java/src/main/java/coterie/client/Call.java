@@ -11,6 +11,7 @@ import java.io.InputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -74,7 +75,6 @@ final class Call {
     private final List<Endpoint> tried = new ArrayList<>();
     private HttpRequest.@Nullable Builder firstTemplate;
     private @Nullable Thread blockedCaller;
-    private @Nullable CompletableFuture<Boolean> mayResend;
     private long deadlineNanos;
 
     /** A discovered member that has changed nothing does not use up an attempt at a given URL. */
@@ -100,9 +100,12 @@ final class Call {
         this.isRead = request.isRead() || plan.modes().contains(Mode.READ_ONLY);
         this.resends =
                 !isRead && request.target().startsWith("/v1/kv/") ? resends : Resends.DEFAULT;
+        boolean needsTag =
+                plan.modes().contains(Mode.TAGGED)
+                        || (request.lacksTag() && isAlwaysResent() && dispatcher.attempts() > 1);
         this.tag =
-                request.isUntaggedMapUpdate() && isAlwaysResent() && dispatcher.attempts() > 1
-                        ? new AttemptTag()
+                plan.tag() == null && needsTag
+                        ? new AttemptTag(InstantSource.system())
                         : plan.tag();
         this.isQueued = !plan.modes().contains(Mode.UNQUEUED);
         this.isKeyRead =
@@ -111,7 +114,7 @@ final class Call {
                         && !request.target().contains("?");
         this.mayHaveApplied = plan.modes().contains(Mode.SENT_BEFORE);
         this.turn = nodes.nextTurn();
-        this.position = needsRoom() ? transport.nextPosition() : 0;
+        this.position = isQueued ? transport.nextPosition() : 0;
         this.exchangeTimeout =
                 timeout.plusMillis(request.body().length / MIN_UPLOAD_BYTES_PER_MILLI);
         long attempts = Math.max(1, dispatcher.attempts());
@@ -129,18 +132,14 @@ final class Call {
         return deadlineNanos - System.nanoTime() <= 0;
     }
 
-    private boolean needsRoom() {
-        return isQueued && !plan.modes().contains(Mode.INTERNAL);
-    }
-
     /**
      * @param mayBlock whether to make the first attempt on this thread, if a connection is free
      */
     CompletableFuture<Response> start(boolean mayBlock) {
-        if (needsRoom() && !transport.tryAccept()) {
+        if (isQueued && !transport.tryAccept()) {
             return CompletableFuture.failedFuture(new CompletionException(rejection()));
         }
-        if (!(mayBlock && needsRoom() && tryAttemptHere())) {
+        if (!(mayBlock && isQueued && tryAttemptHere())) {
             enqueue(this::attempt, isQueued);
         }
         // The caller ends the call by completing its result.
@@ -329,7 +328,9 @@ final class Call {
             }
             Duration nodeWait = plan.nodeWait();
             Request current = plan.poll() == null ? request : plan.poll().request().apply(nodeWait);
-            body = new RevocableBody(current.body(), isRead);
+            body =
+                    new RevocableBody(
+                            plan.body() == null ? current.body() : plan.body().get(), isRead);
             onResponse(node, exchange(node, current, body, nodeWait));
         } catch (IOException | TimeoutException e) {
             if (!abort.isDone()) {
@@ -435,7 +436,7 @@ final class Call {
                 && !unidentified.contains(other)
                 && waitNanos(other) <= 0
                 && (isFrozen
-                        ? waitsForLock || mayResend(Mode.UNQUEUED).getNow(false)
+                        ? waitsForLock || mayResend()
                         : missesChanges ? !other.isSick() : tryHedge(node, other))) {
             if (tag != null || waitsForLock) {
                 abortAttempt.complete(null);
@@ -451,19 +452,17 @@ final class Call {
         return (slow.isSick() || !other.isSick()) && dispatcher.hedges.tryHedge();
     }
 
-    private CompletableFuture<Boolean> mayResend(Mode mode) {
-        if (mayResend == null || mayResend.isCompletedExceptionally()) {
-            mayResend =
-                    isAlwaysResent()
-                            ? CompletableFuture.completedFuture(true)
-                            : plan.mayResend().apply(mode);
-            Cancellation.propagate(abort, mayResend);
-        }
-        return mayResend.exceptionally(failure -> false);
+    private boolean mayResend() {
+        return isAlwaysResent() || plan.modes().contains(Mode.TAGGED);
     }
 
     private synchronized void onResponse(Endpoint node, HttpResponse<InputStream> httpResponse) {
-        Response response = new Response(httpResponse, timeout, isRead, mayHaveApplied || isHedged);
+        Response response =
+                new Response(
+                        httpResponse,
+                        timeout,
+                        isRead,
+                        mayHaveApplied || isHedged ? String.join("; ", failures.values()) : null);
         Runnable deliver =
                 () -> {
                     if (!result.complete(response)) {
@@ -488,7 +487,11 @@ final class Call {
                         System.nanoTime()
                                 + wait.plus(RetryPauses.afterFailure(tried.size())).toNanos());
             }
-            retryOr(node, response.hasUnknownOutcome(), () -> finish(deliver));
+            CoterieException own = response.ownProblem();
+            if (own.mayHaveApplied()) {
+                failures.put(node.url, node.url + ": " + own.getMessage());
+            }
+            retryOr(node, own.mayHaveApplied(), () -> finish(deliver));
         } else if (status == 401 && node.isDiscovered()) {
             // A proxy at the given URLs may add the access token.
             node.distrust();
@@ -522,13 +525,8 @@ final class Call {
         Duration pause = RetryPauses.afterFailure(tried.size());
         if (isHedged) {
             isHedged = false;
-        } else if (!hasAttemptsLeft()) {
+        } else if (!hasAttemptsLeft() || (mayHaveApplied && !mayResend())) {
             giveUp.run();
-        } else if (mayHaveApplied) {
-            var _ =
-                    mayResend(Mode.INTERNAL)
-                            .completeOnTimeout(false, timeLeft().toMillis(), TimeUnit.MILLISECONDS)
-                            .thenAccept(isSafe -> run(isSafe ? () -> retryIn(pause) : giveUp));
         } else {
             retryIn(pause);
         }
@@ -564,7 +562,7 @@ final class Call {
                 try {
                     complete.run();
                 } finally {
-                    if (needsRoom()) {
+                    if (isQueued) {
                         transport.onResult();
                     }
                 }

@@ -4,7 +4,6 @@ import coterie.client.RequestDispatcher.Mode;
 import coterie.client.internal.AttemptTag;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -13,16 +12,15 @@ import org.jspecify.annotations.Nullable;
  * How a request is sent.
  *
  * @param routeBy the target whose replicas are preferred
- * @param mayResend finds out whether a write that is not idempotent may be repeated anyway, with
- *     requests of the given mode
- * @param tag null unless the request adds a value and may be resent
+ * @param tag null if the call needs no tag, or creates its own
+ * @param body null unless the body differs between attempts
  * @param poll null unless the request waits at the node
  */
 record CallPlan(
         Set<Mode> modes,
         String routeBy,
-        Function<Mode, CompletableFuture<Boolean>> mayResend,
         @Nullable AttemptTag tag,
+        @Nullable Supplier<byte[]> body,
         @Nullable LongPoll poll) {
 
     /**
@@ -32,24 +30,12 @@ record CallPlan(
      */
     record LongPoll(Supplier<Duration> nodeWait, Function<Duration, Request> request) {}
 
-    CallPlan(
-            Set<Mode> modes,
-            String routeBy,
-            Function<Mode, CompletableFuture<Boolean>> mayResend,
-            @Nullable AttemptTag tag) {
-        this(modes, routeBy, mayResend, tag, null);
-    }
-
     static CallPlan of(Request request, Mode... modes) {
-        return new CallPlan(
-                Set.of(modes),
-                request.target(),
-                mode -> CompletableFuture.completedFuture(false),
-                null);
+        return new CallPlan(Set.of(modes), request.target(), null, null, null);
     }
 
     CallPlan polling(LongPoll longPoll) {
-        return new CallPlan(modes, routeBy, mayResend, tag, longPoll);
+        return new CallPlan(modes, routeBy, tag, body, longPoll);
     }
 
     Duration nodeWait() {

@@ -302,10 +302,6 @@ public final class Coterie implements AutoCloseable {
         return new Coterie(dispatcher, defaults, options, onceRecords, Thread.currentThread());
     }
 
-    Coterie withoutResends() {
-        return view(options.withResends(options.resends().forbidden()));
-    }
-
     Coterie reportingResendsTo(Runnable listener) {
         return view(options.withResends(options.resends().reportedTo(listener)));
     }
@@ -715,29 +711,6 @@ public final class Coterie implements AutoCloseable {
 
     boolean resendsWrites() {
         return attempts() > 1 && allowsResends() && !dispatcher.nodes.routing().isPlain();
-    }
-
-    /** Returns null if this view resends no puts. */
-    @Nullable AttemptTag newAttemptTag() {
-        return resendsWrites() ? new AttemptTag() : null;
-    }
-
-    /**
-     * Whether a write that names what it replaces may be repeated. With last-write-wins it would
-     * replace newer values. Properties can change, so they are read after each failure.
-     */
-    CompletableFuture<Boolean> mayResendTo(String bucket, RequestDispatcher.Mode mode) {
-        Request read = Request.of("GET", "/v1/buckets/" + Request.escape(bucket));
-        return resendsWrites()
-                ? Cancellation.map(
-                        send(read, mode),
-                        response ->
-                                response.successful()
-                                        .json()
-                                        .path("conflict")
-                                        .asText()
-                                        .equals("siblings"))
-                : CompletableFuture.completedFuture(false);
     }
 
     /** The replicas of a key that the client can reach, or none without direct routing. */

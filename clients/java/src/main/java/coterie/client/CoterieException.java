@@ -55,7 +55,7 @@ public final class CoterieException extends RuntimeException {
         return new CoterieException(
                 0,
                 "id-expired",
-                "the increment's outcome is unknown, and its request id is too old for a resend",
+                "the write's outcome is unknown, and it is too old for a resend",
                 true,
                 null);
     }
@@ -139,6 +139,15 @@ public final class CoterieException extends RuntimeException {
 
     CoterieException asUnknown() {
         return new CoterieException(status, code, detail, true, getCause());
+    }
+
+    /** Adds why a write was resent to the reason for its rejection. */
+    CoterieException resentAfter(@Nullable String earlierFailures) {
+        if (earlierFailures == null || earlierFailures.isEmpty() || status == 0 || !isRejection()) {
+            return this;
+        }
+        String both = detail + " (resent after " + earlierFailures + ")";
+        return new CoterieException(status, code, both, mayHaveApplied, getCause());
     }
 
     CoterieException withCallersStack() {

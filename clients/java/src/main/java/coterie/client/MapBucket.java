@@ -2,7 +2,6 @@ package coterie.client;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -92,34 +91,12 @@ public final class MapBucket {
         if (update.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        if (!update.needsContext()) {
-            return Cancellation.write(send(client, key, update));
-        }
-        // An explicit R would turn the overlap off.
         return Cancellation.write(
-                Cancellation.compose(
-                        client.withoutHeaders(List.of("Coterie-R"))
-                                .send(
-                                        bucket.request("HEAD", key)
-                                                .with(Bucket.OVERLAP_HEADER, "true")),
-                        read -> {
-                            if (read.lacksPrimaries()) {
-                                return send(client.withoutResends(), key, update);
-                            }
-                            update.limitRemovalsTo(read.header(Bucket.CONTEXT_HEADER));
-                            CompletableFuture<Void> sent =
-                                    update.isEmpty()
-                                            ? CompletableFuture.completedFuture(null)
-                                            : send(client, key, update);
-                            return Cancellation.accept(
-                                    sent, _ -> client.failIfPartialIsRejected(read.isPartial()));
-                        }));
-    }
-
-    private CompletableFuture<Void> send(Coterie view, String key, MapChanges update) {
-        return Cancellation.accept(
-                view.send(update.addTo(bucket.expiry().addTo(bucket.request("POST", key)))),
-                response -> view.failIfPartialIsRejected(response.successful().isPartial()));
+                Cancellation.accept(
+                        client.send(
+                                update.addTo(bucket.expiry().addTo(bucket.request("POST", key)))),
+                        response ->
+                                client.failIfPartialIsRejected(response.successful().isPartial())));
     }
 
     /** See {@link Bucket#tracked}. */

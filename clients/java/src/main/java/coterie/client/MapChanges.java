@@ -10,9 +10,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -24,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MapChanges {
 
-    private static final List<String> REMOVALS = List.of("remove", "disable", "clear");
+    /** The same in every client, because a repeated request id needs the same changes. */
+    private static final String UNUSED_FLAG = "coterie-expiry-only-7c1e5b0a";
 
     /** What a node accepts as a request id. */
     private static final Pattern VALID_ID = Pattern.compile("[A-Za-z0-9._-]{1,64}");
@@ -115,10 +114,8 @@ public final class MapChanges {
     }
 
     /**
-     * Makes the increments idempotent, so that the client retries the update after an unknown
-     * outcome. A key supports about 100 such updates per second. Outside a batch, the client reads
-     * the context for removals that lack {@link #seen}. Other changes {@linkplain Tracked#resent
-     * may apply twice} if the update also increments, or adds what the map already has.
+     * Makes the update take effect once, so that the client resends it after an unknown outcome. A
+     * key supports about 100 such updates per second.
      */
     public MapChanges once() {
         return requestId == null ? once(requestIds.get()) : this;
@@ -148,21 +145,8 @@ public final class MapChanges {
     /** A node rejects an empty update, so an expiry alone is sent with a removal of nothing. */
     MapChanges carrying(WriteExpiry expiry) {
         return isEmpty() && !expiry.equals(WriteExpiry.BUCKET_DEFAULT)
-                ? disable(UUID.randomUUID().toString())
+                ? disable(UNUSED_FLAG)
                 : this;
-    }
-
-    /** Without a context, a late attempt of a resent removal would remove newer additions. */
-    boolean needsContext() {
-        return requestId != null && context == null && REMOVALS.stream().anyMatch(json::has);
-    }
-
-    /** A read without a context has found nothing to remove. */
-    void limitRemovalsTo(@Nullable String readContext) {
-        context = readContext;
-        if (readContext == null) {
-            json.remove(REMOVALS);
-        }
     }
 
     boolean isEmpty() {

@@ -62,8 +62,9 @@ public record Request(String method, String target, Map<String, String> headers,
         return method.equals("POST") && target.startsWith("/v1/kv/");
     }
 
-    boolean isUntaggedMapUpdate() {
-        return isMapUpdate() && !headers.containsKey(AttemptTag.HEADER);
+    /** Whether it is a map update or a touch, and has no tag of the caller's. */
+    boolean lacksTag() {
+        return (isMapUpdate() || method.equals("PATCH")) && !headers.containsKey(AttemptTag.HEADER);
     }
 
     /** Percent-encodes text for use in a path or query. */

@@ -22,8 +22,8 @@ final class RequestDispatcher {
         READ_ONLY,
         /** Repeating the request has no further effect. */
         IDEMPOTENT,
-        /** The request serves one that was already accepted, and uses its room in the queue. */
-        INTERNAL,
+        /** The write is resent with an attempt tag, and the node decides whether that is safe. */
+        TAGGED,
         /** The request bypasses the connection limit, because it is a long poll or is urgent. */
         UNQUEUED
     }

@@ -13,7 +13,6 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node's HTTP response. Not thread-safe. */
@@ -22,7 +21,10 @@ public final class Response {
     private final HttpResponse<InputStream> httpResponse;
     private final Duration timeout;
     private final boolean isRead;
-    private final boolean earlierAttemptMayHaveApplied;
+
+    /** Null unless an earlier attempt may have applied. */
+    private final @Nullable String earlierFailures;
+
     private byte @Nullable [] body;
     private volatile boolean hasStalled;
 
@@ -30,11 +32,11 @@ public final class Response {
             HttpResponse<InputStream> httpResponse,
             Duration timeout,
             boolean isRead,
-            boolean earlierAttemptMayHaveApplied) {
+            @Nullable String earlierFailures) {
         this.httpResponse = httpResponse;
         this.timeout = timeout;
         this.isRead = isRead;
-        this.earlierAttemptMayHaveApplied = earlierAttemptMayHaveApplied;
+        this.earlierFailures = earlierFailures;
     }
 
     /** The HTTP status. */
@@ -173,24 +175,6 @@ public final class Response {
         return isMissingKey() || json().has("key");
     }
 
-    /**
-     * Whether this read of a key, which may be missing, failed or met R only with fallbacks, which
-     * do not know what the primaries hold.
-     */
-    boolean lacksPrimaries() {
-        if (status() > 300 && !isMissingKey()) {
-            return true;
-        }
-        String replicas = header("Coterie-Replicas");
-        String met = header("Coterie-Quorum-Met");
-        if (replicas == null || met == null) {
-            return false;
-        }
-        long primaries =
-                Stream.of(replicas.split(",", -1)).filter(node -> !node.contains("(")).count();
-        return primaries < Integer.parseInt(met.substring(met.indexOf('/') + 1));
-    }
-
     boolean isPartial() {
         return header("Coterie-Partial") != null || header("Coterie-Partial-Read") != null;
     }
@@ -205,7 +189,11 @@ public final class Response {
     }
 
     boolean earlierAttemptMayHaveApplied() {
-        return earlierAttemptMayHaveApplied;
+        return earlierFailures != null;
+    }
+
+    @Nullable String earlierFailures() {
+        return earlierFailures;
     }
 
     Duration retryAfter() {
@@ -217,13 +205,14 @@ public final class Response {
 
     CoterieException problem() {
         CoterieException problem =
-                CoterieException.of(status(), json(), isRead, earlierAttemptMayHaveApplied);
+                CoterieException.of(status(), json(), isRead, earlierAttemptMayHaveApplied())
+                        .resentAfter(earlierFailures);
         problem.setRetryAfter(retryAfter());
         return problem;
     }
 
-    /** Whether this error leaves the outcome of its own attempt unknown. */
-    boolean hasUnknownOutcome() {
-        return CoterieException.of(status(), json(), isRead, false).mayHaveApplied();
+    /** The error of this attempt alone. */
+    CoterieException ownProblem() {
+        return CoterieException.of(status(), json(), isRead, false);
     }
 }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 record WriteExpiry(@Nullable String ttl, @Nullable Instant expiresAt) {
     static final WriteExpiry BUCKET_DEFAULT = new WriteExpiry(null, null);
     static final WriteExpiry NONE = new WriteExpiry("none", null);
+    static final WriteExpiry KEEP = new WriteExpiry("keep", null);
 
     private static final String HEADER = "Coterie-Expires";
     static final Duration MAX_TTL = Duration.ofDays(36_500);

@@ -104,7 +104,7 @@ class CallerIsolationTest {
                     return false;
                 };
         calls.forEach(Runnable::run);
-        assertThat(isInExchange).hasSize(7).containsOnly(true);
+        assertThat(isInExchange).hasSize(6).containsOnly(true);
     }
 
     @Test

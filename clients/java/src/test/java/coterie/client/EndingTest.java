@@ -108,10 +108,6 @@ class EndingTest {
         StrongKey<String> key = strong.key("k");
         assertEndsDuring(hasRead ? "PUT" : "GET /v1", () -> bucket.update("k", old -> "v"));
         assertEndsDuring(hasRead ? "PUT" : "GET /v1", () -> strong.update("k", old -> "v"));
-        assertEndsDuring(hasRead ? "PUT" : "HEAD", () -> bucket.overwrite("k", "v"));
-        assertEndsDuring(hasRead ? "DELETE" : "HEAD", () -> bucket.delete("k"));
-        assertEndsDuring(
-                hasRead ? "POST" : "HEAD", () -> maps.update("k", map -> map.clear("a").once()));
         assertEndsDuring(
                 hasRead ? "PUT" : "GET /v1",
                 () -> client.transact(List.of(key), tx -> tx.put(key, "v")));
@@ -184,12 +180,6 @@ class EndingTest {
         stopWaiting(acquisition, isExceptional);
         node.resumed.complete(null);
         node.awaitCount("DELETE /v1/locks/l", 1);
-    }
-
-    @Test
-    void theCheckBeforeAResendEndsWithItsWrite() throws InterruptedException {
-        node.respondWith("drop");
-        assertEndsDuring("/v1/buckets/", () -> bucket.add("k", "v"));
     }
 
     @Test

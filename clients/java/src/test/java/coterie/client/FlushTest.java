@@ -137,7 +137,7 @@ class FlushTest {
     }
 
     @Test
-    void anIncrementWithAnUnknownOutcomeFailsOnceItsIdHasExpired() {
+    void aWriteWithAnUnknownOutcomeFailsOnceItIsTooOld() {
         AtomicLong minutes = new AtomicLong();
         Batch timed = new Batch(client, () -> Instant.ofEpochSecond(60 * minutes.get()));
         node.respondWith("429", "200 " + UNKNOWN.repeat(2), "200 " + UNKNOWN.repeat(3));
@@ -153,7 +153,7 @@ class FlushTest {
                 .noneMatch(Result::isPending)
                 .map(result ->
                         result.failure().map(e -> e.code() + " " + e.mayHaveApplied()).orElse("ok"))
-                .containsExactly("id-expired true", "ok", "ok");
+                .containsExactly("id-expired true", "id-expired true", "ok");
         assertThat(timed.flush().join()).isEmpty();
     }
 

@@ -29,8 +29,7 @@ final class MockNode implements AutoCloseable {
     record Received(String line, URI target, Headers headers) {}
 
     final Queue<Received> received = new ConcurrentLinkedQueue<>();
-    final Map<String, String> documents =
-            new ConcurrentHashMap<>(Map.of("/v1/buckets/b", "{'conflict':'siblings'}"));
+    final Map<String, String> documents = new ConcurrentHashMap<>();
     final Map<String, String> headers =
             new ConcurrentHashMap<>(
                     Map.of(

@@ -13,9 +13,7 @@ class PartialWriteTest {
 
     @AutoClose private final MockNode node = new MockNode();
 
-    /** With one attempt, only the node reads before a write. */
-    @AutoClose
-    private final Coterie client = node.builder().timeout(Duration.ofDays(1)).attempts(1).build();
+    @AutoClose private final Coterie client = node.builder().timeout(Duration.ofDays(1)).build();
 
     PartialWriteTest() throws IOException {
         node.headers.put("Coterie-Partial", "true");

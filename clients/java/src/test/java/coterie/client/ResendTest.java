@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AutoClose;
@@ -27,73 +26,13 @@ class ResendTest {
         node.drops = line -> line.matches("(PUT|POST|DELETE).*") && !hasDropped.getAndSet(true);
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "put, siblings, true",
-        "add, siblings, true",
-        "delete seen, siblings, true",
-        "overwrite, siblings, true",
-        "delete, siblings, true",
-        "batch, siblings, true",
-        "put, last-write-wins, false",
-        "delete, last-write-wins, false",
-        "batch, last-write-wins, false",
-        "batch overwrite, siblings, false",
-        "increment, siblings, false",
-        "raw, siblings, false"
-    })
-    void aWriteIsResentOnlyIfItCannotReplaceANewerOneOrCountTwice(
-            String kind, String conflict, boolean isResent) {
-        node.documents.put("/v1/buckets/b", "{'conflict':'" + conflict + "'}");
-        node.documents.put("/v1/batch", "{'status':204}");
-        dropFirstWrite();
-        Versioned<String> seen = new Versioned<>("k", Optional.of("old"), "seen");
-        CompletableFuture<?> write =
-                switch (kind) {
-                    case "put" -> bucket.put(seen, "v");
-                    case "add" -> bucket.add("k", "v");
-                    case "delete seen" -> bucket.delete(seen);
-                    case "overwrite" -> bucket.overwrite("k", "v");
-                    case "delete" -> bucket.delete("k");
-                    case "batch" -> client.batch().put(bucket, seen, "v").sendOrFail();
-                    case "batch overwrite" ->
-                            client.batch().overwrite(bucket, "k", "v").sendOrFail();
-                    case "increment" -> client.maps("b").update("k", map -> map.increment("n", 1));
-                    default -> client.send(bucket.request("PUT", "k"));
-                };
-
-        assertThat(write.handle((value, failure) -> failure == null).join()).isEqualTo(isResent);
-        assertThat(node.received)
-                .noneMatch(
-                        request -> "true".equals(request.headers().getFirst("Coterie-Overwrite")));
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "default, HEAD PUT HEAD DELETE",
-        "one attempt, PUT DELETE",
-        "without resends, PUT DELETE",
-        "plain rotation, PUT DELETE"
-    })
-    void anOverwriteOrDeleteReadsFirstOnlyIfItMayBeResent(String kind, String methods) {
-        Coterie.Builder builder = node.builder();
-        try (Coterie view =
-                switch (kind) {
-                    case "one attempt" -> builder.attempts(1).build();
-                    case "without resends" ->
-                            builder.build().with(Options.DEFAULT.withoutResends());
-                    case "plain rotation" -> builder.plainRotation().build();
-                    default -> builder.build();
-                }) {
-            bucket.withClient(view).overwrite("k", "v").join();
-            bucket.withClient(view).delete("k").join();
-        }
-        assertThat(node.received)
-                .map(MockNode.Received::line)
-                .filteredOn(line -> line.contains("/kv/"))
-                .map(line -> line.substring(0, line.indexOf(' ')))
-                .containsExactly(methods.split(" "));
-        assertThat(node.valuesOf("Coterie-Overwrite")).hasSize(kind.equals("default") ? 0 : 2);
+    @Test
+    void theRejectionOfAResendNamesTheFirstFailure() {
+        node.respondWith("504", "400", "504", "200 {'status':409,'problem':{}}");
+        assertThatThrownBy(bucket.delete("k")::join)
+                .hasMessageMatching(".*resent after .*http-504.*");
+        assertThatThrownBy(client.batch().delete(bucket, "k").sendOrFail()::join)
+                .hasMessageMatching(".*resent after .*http-504.*");
     }
 
     @Test
@@ -119,19 +58,6 @@ class ResendTest {
         assertThatThrownBy(view.maps("b").update("k", map -> map.enable("a").once())::join)
                 .hasMessageContaining("unreachable");
         assertThat(node.count("POST")).isEqualTo(2);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"'n1,n2', seen", "'n1,n4(for n2)',"})
-    void deletesAndRemovalsUseOnlyAContextFromEnoughPrimaries(String replicas, String context) {
-        node.headers.put("Coterie-Replicas", replicas);
-        node.headers.put("Coterie-Quorum-Met", "2/2");
-        bucket.delete("k").join();
-        client.maps("b").update("k", map -> map.remove("items", "tea").once()).join();
-        assertThat(node.received)
-                .filteredOn(request -> !request.line().startsWith("HEAD"))
-                .extracting(request -> request.headers().getFirst("Coterie-Context"))
-                .containsExactly(context, context);
     }
 
     @Test
@@ -193,9 +119,12 @@ class ResendTest {
                 write.join();
             }
         }
-        List<String> tags = node.valuesOf("Coterie-Attempt");
+        List<String> tags =
+                node.valuesOf("Coterie-Attempt").stream()
+                        .map(tag -> tag.replaceAll(";age=\\d+", "+"))
+                        .toList();
         String id = tags.get(0).substring(0, 16);
-        assertThat(tags).hasSize(5).startsWith(id + ".1", id + ".2", id + ".2", id + ".3");
+        assertThat(tags).hasSize(5).startsWith(id + ".1", id + ".2+", id + ".2+", id + ".3+");
         assertThat(tags.get(4)).matches("[0-9a-f]{16}\\.1").doesNotStartWith(id);
     }
 }

@@ -461,12 +461,12 @@ class ClientScenariosTest {
     }
 
     private static void assertPrintsEachOutcome(String program) {
-        // Each line responds to an increment, and then to a delete and the read before it.
+        // Each line responds to an increment, and then to a delete.
         String responses =
                 """
-                ok primaries ok
-                unknown unknown fallbacks partial:some-primaries
-                forbidden no-primary partial:only-fallbacks
+                ok ok
+                unknown unknown partial:some-primaries
+                forbidden partial:only-fallbacks
                 """;
         Vertx vertx = Vertx.vertx();
         try {

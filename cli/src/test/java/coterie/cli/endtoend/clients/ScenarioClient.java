@@ -82,6 +82,8 @@ final class ScenarioClient implements AutoCloseable {
                     case "request-ids" -> mocks.requestIds();
                     case "batches" -> mocks.batches();
                     case "batch-ids" -> mocks.batchIds();
+                    case "batch-attempts" -> mocks.batchAttempts();
+                    case "ttls" -> mocks.ttls();
                     case "agents" -> agents();
                     case "await" -> {
                         Await.until(

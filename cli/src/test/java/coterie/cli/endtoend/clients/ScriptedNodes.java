@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,7 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScriptedNodes {
 
-    private static final Pattern ATTEMPT = Pattern.compile("([0-9a-f]{16})\\.([1-9]\\d*)");
+    /** Every resend has an age, and no first attempt. */
+    private static final Pattern ATTEMPT =
+            Pattern.compile("([0-9a-f]{16})\\.(1(?!;)|(?!1;)[1-9]\\d*(?=;))(;age=\\d+)?");
 
     /** A request that has taken a response from the script. */
     private record Received(HttpServerRequest http, String body) {
@@ -113,6 +116,39 @@ final class ScriptedNodes {
                 });
     }
 
+    /** A request's own attempt must have a higher number than its earlier ones. */
+    synchronized String batchAttempts() {
+        Map<String, String> letters = new HashMap<>();
+        Map<String, Integer> numbers = new HashMap<>();
+        BiFunction<JsonObject, String, String> describe =
+                (line, header) -> {
+                    Matcher attempt = ATTEMPT.matcher(line.getString("attempt", header));
+                    if (!attempt.matches()) {
+                        return "invalid";
+                    }
+                    String id = attempt.group(1);
+                    int number = Integer.parseInt(attempt.group(2));
+                    Integer earlier = numbers.put(id + line.getString("key"), number);
+                    letters.putIfAbsent(id, Character.toString('a' + letters.size()));
+                    return line.containsKey("attempt") && earlier != null && number <= earlier
+                            ? "repeated"
+                            : letters.get(id) + (number > 1 ? "+" : "");
+                };
+        return describeWrites(
+                ", ",
+                write ->
+                        write.body()
+                                .lines()
+                                .map(line ->
+                                        describe.apply(
+                                                new JsonObject(line), write.header("Attempt")))
+                                .collect(Collectors.joining(" ")));
+    }
+
+    synchronized String ttls() {
+        return describeWrites(" ", write -> write.header("TTL"));
+    }
+
     synchronized String requestIds() {
         return describeWrites(" ", write -> write.header("Request-Id"));
     }
@@ -189,9 +225,6 @@ final class ScriptedNodes {
             respond(request, state.equals("cut-off") ? 503 : 200, "{}");
         } else if (path.equals("/v1/cluster")) {
             problem(request, 403, "forbidden", "not-applied");
-        } else if (path.startsWith("/v1/buckets/") && request.method().name().equals("GET")) {
-            String conflict = path.endsWith("/last-write-wins") ? "last-write-wins" : "siblings";
-            respond(request, 200, "{\"conflict\":\"" + conflict + "\"}");
         } else if (path.startsWith("/v1/locks/") && !request.method().name().equals("POST")) {
             serveLock(request);
         } else if (retryAtNanos.containsKey(node)
@@ -248,12 +281,12 @@ final class ScriptedNodes {
                 respond(request, 200, "[\"" + response + "\"]");
             }
             case "page" -> feedPage(request);
-            case "primaries" -> read(request, "n1,n4(for n3),n2", "3/2");
             case "low-w" -> {
                 if (request.headers().contains("Coterie-Overlap")) {
                     request.response().putHeader("Coterie-Partial", "true");
                 }
-                read(request, "n1,n2", "2/2");
+                request.response().putHeader("Coterie-Context", "seen");
+                respond(request, 200, "{}");
             }
             case "partial-404" -> partialMiss(request, "Coterie-Partial", "true");
             case "lacks-majority" -> partialMiss(request, "Coterie-Partial-Read", "some-primaries");
@@ -262,8 +295,6 @@ final class ScriptedNodes {
                             request,
                             200,
                             "{\"status\":200,\"key\":\"k\",\"partialRead\":\"only-fallbacks\",\"siblings\":[]}");
-            case "fallbacks" -> read(request, "n1,n4(for n3)", "2/2");
-            case "no-primary" -> read(request, "n4(for n1),n5(for n2)", "2/2");
             case "partial" -> partialWrite(request, "");
             case "partial:some-primaries", "partial:only-fallbacks", "partial:no-quorum" ->
                     partialWrite(request, response.substring("partial:".length()));
@@ -277,6 +308,8 @@ final class ScriptedNodes {
             case "drop" -> request.connection().close();
             case "unknown", "not-applied" -> problem(request, 503, "quorum-not-met", response);
             case "forbidden" -> problem(request, 403, response, "not-applied");
+            case "unsafe" -> problem(request, 409, "conflict", "unknown");
+            case "bad-request" -> problem(request, 400, response, "not-applied");
             case "overloaded" -> {
                 retryAtNanos.put(node, System.nanoTime() + 1_000_000_000);
                 request.response().putHeader("Retry-After", "1");
@@ -310,6 +343,12 @@ final class ScriptedNodes {
                 outcomes.map(outcome ->
                         switch (outcome) {
                             case "ok" -> JsonObject.of("status", 204);
+                            case "unsafe" ->
+                                    JsonObject.of(
+                                            "status",
+                                            409,
+                                            "problem",
+                                            problem("conflict", "unknown"));
                             case "forbidden" ->
                                     JsonObject.of(
                                             "status",
@@ -381,13 +420,6 @@ final class ScriptedNodes {
         request.response().putHeader(header, value);
         request.response().putHeader("Coterie-Coordinator", "n1");
         problem(request, 404, "not-found", "not-applied");
-    }
-
-    private static void read(HttpServerRequest request, String replicas, String quorum) {
-        request.response().putHeader("Coterie-Context", "seen");
-        request.response().putHeader("Coterie-Replicas", replicas);
-        request.response().putHeader("Coterie-Quorum-Met", quorum);
-        respond(request, 200, "{}");
     }
 
     private static void problem(
