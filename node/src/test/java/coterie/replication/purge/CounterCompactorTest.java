@@ -24,6 +24,7 @@ import coterie.storage.version.Dot;
 import coterie.storage.version.PackedEntries;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +72,10 @@ public class CounterCompactorTest {
 
     @BeforeEach
     void listTheTotals() {
+        // Only old totals are listed, and their age is judged by the cluster time.
+        n1.context
+                .clusterClock()
+                .onTimeGranted(n1.context.environment().wallMillis(), Value.NO_TIME);
         n1.store(key, counter);
         assertThat(serve(Phase.DROP, key)).isInstanceOf(RepairReply.Totals.class);
         n1.flush();

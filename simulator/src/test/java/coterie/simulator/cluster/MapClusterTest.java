@@ -19,6 +19,7 @@ import coterie.ring.NodeId;
 import coterie.simulator.check.NamedValues;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
+import coterie.storage.map.CounterFolding;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
@@ -338,6 +339,7 @@ class MapClusterTest {
         incrementAndRestart(21);
         IntStream.range(0, 3).forEach(node -> increment(node, ""));
         cluster.machines.get(3).crash();
+        cluster.advanceMillis(CounterFolding.RETRY_WINDOW_MILLIS);
         runRepairFor(240);
         assertThat(cluster.eventCount(Event.COUNTER_TOTALS_FOLDED)).isZero();
 
@@ -358,6 +360,7 @@ class MapClusterTest {
         cluster.interceptor.dropFilter =
                 (to, message) -> to.equals(second) && message instanceof RepairReply;
         restart(1);
+        cluster.advanceMillis(CounterFolding.RETRY_WINDOW_MILLIS);
         runRepairFor(300);
 
         assertThat(cluster.eventCount(Event.COUNTER_TOTALS_FOLDED)).isZero();
