@@ -552,6 +552,9 @@ final class RecordedResponses {
             @Nullable String body,
             Set<Integer> retriedStatuses) {
         Map<String, String> allHeaders = new HashMap<>(defaultHeaders);
+        if (headers.containsKey("X-Amz-Target")) {
+            allHeaders.remove(ApiClient.TIMEOUT_HEADER); // that API has a fixed timeout
+        }
         allHeaders.putAll(headers);
         AtomicReference<ApiClient.ApiResponse> response = new AtomicReference<>();
         await(
