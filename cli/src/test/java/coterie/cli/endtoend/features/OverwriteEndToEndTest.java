@@ -7,6 +7,7 @@ import coterie.cli.api.ApiClient;
 import coterie.cli.testkit.EmbeddedCluster;
 import coterie.client.Bucket;
 import coterie.client.Codec;
+import coterie.client.Coterie;
 import coterie.config.SettingSources;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,11 +27,13 @@ class OverwriteEndToEndTest {
 
     @TempDir private static Path directory;
     @AutoClose private static EmbeddedCluster cluster;
+    @AutoClose private static Coterie client;
 
     @BeforeAll
     static void start() throws Exception {
         cluster = new EmbeddedCluster(directory, 4, new SettingSources());
         cluster.awaitSafe();
+        client = cluster.client();
     }
 
     private static ApiClient.ApiResponse put(
@@ -39,7 +42,7 @@ class OverwriteEndToEndTest {
     }
 
     private static Bucket<String> bucket(String name) {
-        return cluster.client().bucket(name, Codec.TEXT, String::concat);
+        return client.bucket(name, Codec.TEXT, String::concat);
     }
 
     @Test
@@ -71,7 +74,7 @@ class OverwriteEndToEndTest {
 
         notes.overwrite("a", "1").join();
         notes.delete("b").join();
-        cluster.client().batch().overwrite(notes, "c", "3").delete(notes, "d").sendOrFail().join();
+        client.batch().overwrite(notes, "c", "3").delete(notes, "d").sendOrFail().join();
 
         assertThat(
                         Stream.of("a", "b", "c", "d")
@@ -88,7 +91,7 @@ class OverwriteEndToEndTest {
         assertThat(latest.get("k").join().value()).contains("a");
 
         latest.add("k", "b").join();
-        cluster.client().batch().add(latest, "k", "c").sendOrFail().join();
+        client.batch().add(latest, "k", "c").sendOrFail().join();
         cluster.run(1, "put", "latest", "k", "d", "--no-overwrite");
         assertThat(latest.get("k").join().value().orElseThrow()).hasSize(4);
 
