@@ -92,6 +92,8 @@ final class JavaDriver implements AutoCloseable {
                 throw e;
             }
             return "invalid fence";
+        } catch (CoterieException e) {
+            return describe(e);
         } catch (CompletionException e) {
             System.err.println(step + " " + e.getCause());
             return switch (e.getCause()) {
