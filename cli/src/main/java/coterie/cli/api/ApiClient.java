@@ -113,6 +113,11 @@ public final class ApiClient {
         return new ApiClient(client, pauses);
     }
 
+    /** Returns a client that sends each request once, and so without {@code Coterie-Attempt}. */
+    public ApiClient withoutRetries() {
+        return new ApiClient(client, null);
+    }
+
     /** Returns a client that adds the header to each request. */
     public ApiClient withHeader(String header, String value) {
         return new ApiClient(client.with(header, value));

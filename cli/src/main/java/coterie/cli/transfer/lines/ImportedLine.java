@@ -120,6 +120,20 @@ public record ImportedLine(
                     client, keys, bucket, reads, writes, other, properties, wholeKeys, warning);
         }
 
+        /** A node rejects a numbered attempt on a lost key, since it may be older than the loss. */
+        Target forLostKey() {
+            return new Target(
+                    client.withoutRetries(),
+                    space,
+                    bucket,
+                    readHeaders,
+                    writeHeaders,
+                    otherValue,
+                    properties,
+                    wholeKeys,
+                    warning);
+        }
+
         /** Returns the same bucket's strong keys, to which no quorum applies. */
         Target forStrongKeys() {
             Map<String, String> headers = new LinkedHashMap<>(readHeaders);
@@ -336,7 +350,12 @@ public record ImportedLine(
                 writeContexts.put(path, context);
             }
         } else {
-            storeEach(target, path, existing, current.context(), writeContexts);
+            storeEach(
+                    isLost ? target.forLostKey() : target,
+                    path,
+                    existing,
+                    current.context(),
+                    writeContexts);
         }
         return true;
     }
