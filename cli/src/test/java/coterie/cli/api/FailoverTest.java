@@ -91,10 +91,10 @@ class FailoverTest {
                 "http | get b k | SSH-2.0-OpenSSH~~ | the response is not HTTP",
                 "https | get b k | HTTP/1.1 400 Bad Request~~ | this port does not use TLS",
                 "http | put b k v | HTTP/1.1 301 Moved~Content-Length: 0~~ | a proxy redirected the request",
-                "http | keys b | HTTP/1.1 200 OK~Coterie-Cluster: c~Content-Length: 6~~<html> | the response is not JSON",
-                "http | keys b | HTTP/1.1 200 OK~Coterie-Cluster: c~Content-Length: 2~~{} | not a list of keys",
-                "http | backup - | HTTP/1.1 200 OK~Coterie-Cluster: c~Content-Length: 9~~PK | the response is truncated",
-                "http | backup - | HTTP/1.1 200 OK~Coterie-Cluster: c~Content-Length: 6~~<html> | not a complete backup",
+                "http | keys b | NODE~Content-Length: 6~~<html> | the response is not JSON",
+                "http | keys b | NODE~Content-Length: 2~~{} | not a list of keys",
+                "http | backup - | NODE~Content-Length: 9~~PK | the response is truncated",
+                "http | backup - | NODE~Content-Length: 6~~<html> | not a complete backup",
                 "http | put b k v | HTTP/1.1 200 OK~Content-Length: 0~~ | does not name a Coterie cluster",
                 "http | delete b k | HTTP/1.1 204 No Content~~ | does not name a Coterie cluster",
                 "http | get b k | HTTP/1.1 200 OK~Content-Length: 6~~<html> | does not name a Coterie cluster",
@@ -103,7 +103,11 @@ class FailoverTest {
                 "http | put b k - --token-file - | '' | only one argument can be -"
             })
     void anErrorNamesItsCause(String scheme, String line, String response, String cause) {
-        Thread.ofVirtual().start(() -> respond(response.replace("~", "\r\n")));
+        Thread.ofVirtual()
+                .start(() ->
+                        respond(
+                                response.replace("NODE", "HTTP/1.1 200 OK~Coterie-Cluster: c")
+                                        .replace("~", "\r\n")));
 
         CliResult result = run(line, frozenUrl.replace("http", scheme));
 

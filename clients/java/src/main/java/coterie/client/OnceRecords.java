@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -47,15 +46,15 @@ record OnceRecords(String bucket, Duration ttl) {
         return URLDecoder.decode(KeyText.escapeForPath(key), ISO_8859_1);
     }
 
+    /** A declared key as {@link #digestOfRequest} takes it. */
+    static String lineOf(String bucket, String key) {
+        return bucket + "/" + HexFormat.of().formatHex(octetsOf(key).getBytes(ISO_8859_1)) + "\n";
+    }
+
     /** The digest of a transaction's declared keys and description, the same in all clients. */
-    static String digestOfRequest(List<? extends StrongKey<?>> keys, String description) {
-        SortedSet<String> lines = new TreeSet<>();
-        for (StrongKey<?> key : keys) {
-            byte[] bytes = octetsOf(key.key()).getBytes(ISO_8859_1);
-            lines.add(key.bucket().name() + "/" + HexFormat.of().formatHex(bytes) + "\n");
-        }
+    static String digestOfRequest(List<String> keyLines, String description) {
         return sha256(
-                String.join("", lines) + "\n",
+                String.join("", new TreeSet<>(keyLines)) + "\n",
                 Objects.requireNonNull(description, "the request's description is null"));
     }
 

@@ -127,7 +127,11 @@ public final class TransactionScope {
             Codec<R> codec,
             Executor executor,
             Function<TransactionScope, Optional<R>> body) {
-        String request = OnceRecords.digestOfRequest(declared, description);
+        List<String> lines =
+                declared.stream()
+                        .map(key -> OnceRecords.lineOf(key.bucket().name(), key.key()))
+                        .toList();
+        String request = OnceRecords.digestOfRequest(lines, description);
         StrongKey<R> record =
                 client.onceRecord(
                         OnceRecords.keyOfTransaction(once), OnceRecords.naming(request, codec));

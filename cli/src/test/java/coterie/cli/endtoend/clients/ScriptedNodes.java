@@ -251,19 +251,9 @@ final class ScriptedNodes {
         switch (response) {
             case "ok" -> succeed(request);
             case "no-content" -> respond(request, 204, "");
-            case "absent" -> {
-                request.response().putHeader("Coterie-Coordinator", "n1");
-                problem(request, 404, "not-found", "not-applied");
-            }
+            case "absent" -> miss(request);
             case "changed" -> problem(request, 412, "precondition-failed", "not-applied");
-            case "foreign" -> request.response().headers().remove("Coterie-Cluster");
-            case "0.10", "0.10-204" -> {
-                play("foreign", node, request);
-                request.response().putHeader("Cache-Control", "no-store");
-                if (response.equals("0.10")) {
-                    request.response().putHeader("Cross-Origin-Resource-Policy", "same-origin");
-                }
-            }
+            case "foreign", "0.10", "0.10-204" -> omitCluster(request, response);
             case "grant" ->
                     grantLock(
                             request, new JsonObject(requests.getLast().body()).getString("owner"));
@@ -318,10 +308,21 @@ final class ScriptedNodes {
             case String lines when lines.startsWith("lines:") ->
                     respondToBatch(request, Stream.of(lines.split("[:,]", -1)).skip(1));
             default -> {
-                play("foreign", node, request);
+                omitCluster(request, "foreign");
                 request.response().putHeader("Location", "/health/ready");
                 respond(request, Integer.parseInt(response), "<html>");
             }
+        }
+    }
+
+    /** Gives the response the headers of another program, or those of a node of 0.10. */
+    private static void omitCluster(HttpServerRequest request, String sender) {
+        request.response().headers().remove("Coterie-Cluster");
+        if (sender.startsWith("0.10")) {
+            request.response().putHeader("Cache-Control", "no-store");
+        }
+        if (sender.equals("0.10")) {
+            request.response().putHeader("Cross-Origin-Resource-Policy", "same-origin");
         }
     }
 
@@ -418,6 +419,10 @@ final class ScriptedNodes {
 
     private static void partialMiss(HttpServerRequest request, String header, String value) {
         request.response().putHeader(header, value);
+        miss(request);
+    }
+
+    private static void miss(HttpServerRequest request) {
         request.response().putHeader("Coterie-Coordinator", "n1");
         problem(request, 404, "not-found", "not-applied");
     }
