@@ -377,9 +377,10 @@ public record MapWrite(
                     block == null || increment == null
                             ? OptionalLong.empty()
                             : block.amountOf(increment.id);
-            return increment == null || amount.isEmpty()
-                    ? null
-                    : (amount.getAsLong() == increment.amount);
+            if (increment == null || amount.isEmpty()) {
+                return null;
+            }
+            return amount.getAsLong() == increment.amount;
         }
 
         private void visit(Sibling sibling, MapEntry entry) {
