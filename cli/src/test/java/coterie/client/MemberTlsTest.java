@@ -75,9 +75,9 @@ class MemberTlsTest {
         documents.put(
                 "/v1/cluster",
                 """
-                {"cluster":"c","members":[{"id":"n1","region":"home","http":"127.0.0.1:%d"},
-                                          {"id":"n2","region":"home","http":"localhost:%d"},
-                                          {"id":"n3","region":"home","http":"127.0.0.1:%d"}]}
+                {"cluster":"c","members":[{"id":"n1","region":"home","http":"127.0.0.1:%s"},
+                                          {"id":"n2","region":"home","http":"localhost:%s"},
+                                          {"id":"n3","region":"home","http":"127.0.0.1:%s"}]}
                 """
                         .formatted(
                                 start("untrusted", TestCertificateAuthority.named("theirs")),
