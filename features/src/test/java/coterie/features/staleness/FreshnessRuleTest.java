@@ -157,7 +157,8 @@ class FreshnessRuleTest {
                             new Sibling(new Dot(new Actor(actor, 1), 1), 0, entry));
         }
         Siblings folded =
-                CounterFolding.fold(counter, CounterFolding.listCandidates(counter, null, NOW));
+                CounterFolding.fold(
+                        counter, CounterFolding.listCandidates(counter, null, Long.MAX_VALUE));
 
         assertThat(folded.values()).hasSize(1);
         assertThat(judge(counter, folded, false)).isEqualTo(Result.FRESH);
