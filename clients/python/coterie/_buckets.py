@@ -88,7 +88,7 @@ class AsyncValues(AsyncKeys[T]):
             try:
                 return await self.with_headers({"Coterie-TTL": "keep"}).put(seen, value)
             except CoterieError as error:
-                # Nodes of 0.10 reject "keep". Delete this when their support ends.
+                # Nodes reject "keep" until the upgrade to 0.11 is final.
                 if error.status != 400 or error.may_have_applied:
                     raise
         return await self.put(seen, value, expires=seen.expires_at or "never")

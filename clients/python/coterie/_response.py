@@ -28,11 +28,4 @@ class Response:
 
 def is_from_node(response: Response) -> bool:
     """Nodes name their cluster, unlike a proxy or another program at their address."""
-    return CLUSTER in response.headers or _is_from_release_0_10(response)
-
-
-def _is_from_release_0_10(response: Response) -> bool:
-    """Nodes of 0.10 do not name their cluster. Delete this when their support ends."""
-    return response.headers.get("Cache-Control") in ("no-store", "no-cache") and (
-        response.status_code == 204 or response.headers.get("Cross-Origin-Resource-Policy") == "same-origin"
-    )
+    return CLUSTER in response.headers

@@ -136,8 +136,8 @@ def _is_success(response: Response) -> bool:
 
 def _describe_foreign(response: Response) -> str:
     return (
-        f"the response with the status {response.status_code} does not name a Coterie cluster; check the URL, and that"
-        f" proxies pass on {CLUSTER}"
+        f"the response with the status {response.status_code} does not name a Coterie cluster; check the URL, that"
+        f" the nodes run 0.11 or later, and that proxies pass on {CLUSTER}"
     )
 
 

@@ -92,7 +92,7 @@ abstract class Values<T> extends Keys<T> {
     const asRead = seen.expiresAt ? { expiresAt: seen.expiresAt } : { ttl: "none" };
     if (this.isStrong) return write(asRead);
     return write({ ttl: "keep" }).catch((error) => {
-      // Nodes of 0.10 reject "keep". Delete this when their support ends.
+      // Nodes reject "keep" until the upgrade to 0.11 is final.
       if (error instanceof CoterieError && error.status === 400 && !error.mayHaveApplied) return write(asRead);
       throw error;
     });

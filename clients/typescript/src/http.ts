@@ -47,12 +47,7 @@ const USER_AGENT = { "user-agent": `coterie-typescript/${VERSION}` };
 export const CLUSTER = "coterie-cluster";
 
 /** Nodes name their cluster, unlike a proxy or another program at their address. */
-export const isFromNode = (reply: Reply) => CLUSTER in reply.headers || isFromRelease010(reply);
-
-/** Nodes of 0.10 do not name their cluster. Delete this when their support ends. */
-const isFromRelease010 = ({ status, headers }: Reply) =>
-  /^no-(store|cache)$/.test(headers["cache-control"] ?? "") &&
-  (status === 204 || headers["cross-origin-resource-policy"] === "same-origin");
+export const isFromNode = (reply: Reply) => CLUSTER in reply.headers;
 
 const closedByNode = () => new Error("the node has closed the connection");
 const otherCluster = (cluster: string) => new Error(`it does not name the cluster ${cluster}`);

@@ -30,7 +30,7 @@ export const backoffMs = (failures: number) => ((1 + Math.random()) / 2) * (25 <
 
 const describeForeign = (status: number) =>
   `the response with the status ${status} does not name a Coterie cluster; ` +
-  "check the URL, and that proxies pass on Coterie-Cluster";
+  "check the URL, that the nodes run 0.11 or later, and that proxies pass on Coterie-Cluster";
 
 /** When the `Retry-After` of each URL ends. */
 export type RetryTimes = Record<string, number>;

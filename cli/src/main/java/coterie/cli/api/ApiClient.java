@@ -105,7 +105,8 @@ public final class ApiClient {
                 .timeout(DEFAULT_TIMEOUT)
                 .attempts(urls.length)
                 .plainRotation()
-                .probeBeforeWrites();
+                .probeBeforeWrites()
+                .acceptOlderNodes();
     }
 
     /** Returns a client whose {@link #request} waits out overload and brief outages. */

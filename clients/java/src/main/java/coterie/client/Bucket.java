@@ -212,7 +212,7 @@ public final class Bucket<T> {
                 write ->
                         Cancellation.compose(
                                 send(WriteExpiry.KEEP.addTo(write)),
-                                // Nodes of 0.10 reject "keep". Delete this when their support ends.
+                                // Nodes reject "keep" until the upgrade to 0.11 is final.
                                 response ->
                                         response.status() == 400
                                                         && !response.earlierAttemptMayHaveApplied()

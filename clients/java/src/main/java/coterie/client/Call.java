@@ -385,7 +385,8 @@ final class Call {
             response = exchange.poll(interval);
         }
         int status = response.statusCode();
-        if ((status <= 300 || status == 304) && !ClusterHeader.isFromNode(response)) {
+        if ((status <= 300 || status == 304)
+                && !ClusterHeader.isFromNode(response, transport.acceptsOlderNodes)) {
             Response.closeUnchecked(response.body());
             throw new ForeignResponseException(ClusterHeader.describeForeign(status));
         }
@@ -496,7 +497,8 @@ final class Call {
             // A proxy at the given URLs may add the access token.
             node.distrust();
             retryOr(node, false, () -> finish(deliver));
-        } else if ((status == 404 || status == 412) && !ClusterHeader.isFromNode(httpResponse)) {
+        } else if ((status == 404 || status == 412)
+                && !ClusterHeader.isFromNode(httpResponse, transport.acceptsOlderNodes)) {
             // The caller would take these for a missing key or a failed condition.
             String detail = node.url + ": " + ClusterHeader.describeForeign(status);
             boolean isUnknown = !isRead && response.earlierAttemptMayHaveApplied();

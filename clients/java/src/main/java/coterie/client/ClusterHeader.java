@@ -10,12 +10,13 @@ final class ClusterHeader {
 
     private ClusterHeader() {}
 
-    static boolean isFromNode(HttpResponse<?> response) {
-        return response.headers().firstValue(NAME).isPresent() || isFromRelease010(response);
+    static boolean isFromNode(HttpResponse<?> response, boolean acceptsOlderNodes) {
+        return response.headers().firstValue(NAME).isPresent()
+                || (acceptsOlderNodes && mayBeFromRelease010(response));
     }
 
     /** Nodes of 0.10 do not name their cluster. Delete this when their support ends. */
-    private static boolean isFromRelease010(HttpResponse<?> response) {
+    private static boolean mayBeFromRelease010(HttpResponse<?> response) {
         HttpHeaders headers = response.headers();
         return headers.firstValue("Cache-Control").orElse("").matches("no-store|no-cache")
                 && (response.statusCode() == 204
@@ -26,7 +27,8 @@ final class ClusterHeader {
     static String describeForeign(int status) {
         return "the response with the status "
                 + status
-                + " does not name a Coterie cluster; check the URL, and that proxies pass on "
+                + " does not name a Coterie cluster; check the URL, that the nodes run 0.11"
+                + " or later, and that proxies pass on "
                 + NAME;
     }
 }

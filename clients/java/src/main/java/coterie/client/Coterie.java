@@ -96,6 +96,7 @@ public final class Coterie implements AutoCloseable {
         private Duration timeout = Duration.ofSeconds(10);
         private int attempts = 5;
         private boolean probesBeforeWrites;
+        private boolean acceptsOlderNodes;
         private boolean isPlain;
         private Direct direct = Direct.IF_A_URL_IS_ANNOUNCED;
         private @Nullable String region;
@@ -187,6 +188,16 @@ public final class Coterie implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Accepts responses that look like those of 0.10.0, which do not name their cluster. Tools
+         * need that during a rolling upgrade. Another program at one of the URLs may then pass for
+         * a node.
+         */
+        public Builder acceptOlderNodes() {
+            acceptsOlderNodes = true;
+            return this;
+        }
+
         /** The same as {@code directRouting(true)}. */
         public Builder directRouting() {
             return directRouting(true);
@@ -248,7 +259,9 @@ public final class Coterie implements AutoCloseable {
             }
             Routing routing =
                     new Routing(isPlain, isPlain ? Direct.NEVER : direct, region, otherRegions);
-            Transport transport = new Transport(HttpClients.acquire(tls, urls), maxConnections);
+            Transport transport =
+                    new Transport(
+                            HttpClients.acquire(tls, urls), maxConnections, acceptsOlderNodes);
             ViewOptions options = new ViewOptions(headers, timeout, Resends.DEFAULT, false);
             return new Coterie(
                     new RequestDispatcher(urls, transport, routing, attempts, probesBeforeWrites),

@@ -23,6 +23,7 @@ final class Transport {
 
     final HttpClient http;
     final MemberConnections members;
+    final boolean acceptsOlderNodes;
 
     private final int maxConnections;
     private final int maxAccepted;
@@ -80,7 +81,8 @@ final class Transport {
         }
     }
 
-    Transport(HttpClient http, int maxConnections) {
+    Transport(HttpClient http, int maxConnections, boolean acceptsOlderNodes) {
+        this.acceptsOlderNodes = acceptsOlderNodes;
         this.http = http;
         this.members = new MemberConnections(http.sslContext());
         this.maxAccepted = (int) Math.min(Integer.MAX_VALUE, (long) MAX_QUEUED + maxConnections);

@@ -255,7 +255,7 @@ class EndingTest {
 
     @Test
     void withdrawnTasksLeaveTheQueue() {
-        Transport transport = new Transport(HttpClients.acquire(null, List.of()), 1);
+        Transport transport = new Transport(HttpClients.acquire(null, List.of()), 1, false);
         transport.execute(node.resumed::join, true, 0);
         Stream.generate(() -> transport.execute(() -> {}, true, 1))
                 .limit(Transport.MAX_QUEUED)

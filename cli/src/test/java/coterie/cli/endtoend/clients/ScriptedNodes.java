@@ -253,7 +253,7 @@ final class ScriptedNodes {
             case "no-content" -> respond(request, 204, "");
             case "absent" -> miss(request);
             case "changed" -> problem(request, 412, "precondition-failed", "not-applied");
-            case "foreign", "0.10", "0.10-204" -> omitCluster(request, response);
+            case "foreign", "lookalike" -> omitCluster(request, response);
             case "grant" ->
                     grantLock(
                             request, new JsonObject(requests.getLast().body()).getString("owner"));
@@ -315,13 +315,11 @@ final class ScriptedNodes {
         }
     }
 
-    /** Gives the response the headers of another program, or those of a node of 0.10. */
+    /** Gives the response the headers of another program, which may have all others of a node. */
     private static void omitCluster(HttpServerRequest request, String sender) {
         request.response().headers().remove("Coterie-Cluster");
-        if (sender.startsWith("0.10")) {
+        if (sender.equals("lookalike")) {
             request.response().putHeader("Cache-Control", "no-store");
-        }
-        if (sender.equals("0.10")) {
             request.response().putHeader("Cross-Origin-Resource-Policy", "same-origin");
         }
     }

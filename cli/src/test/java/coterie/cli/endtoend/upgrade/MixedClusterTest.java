@@ -64,7 +64,10 @@ class MixedClusterTest {
                     () -> FeedEndToEndTest.enableFeed(cluster.client(0), "canary") == 200);
             TestTables.create(cluster.client(0), "released", 3);
             raiseNOfABucketWithAKey(cluster.client(0));
-            Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
+            Coterie client =
+                    Coterie.builder(cluster.url(0), cluster.url(1), cluster.url(2))
+                            .acceptOlderNodes()
+                            .build();
             try (VerifyLoad load = new VerifyLoad(new Canary(client, "canary", true, true, true))) {
                 writeThroughAll(cluster, "released", 0, 1, 2);
                 assertThat(cluster.join(3, 0).nextLine()).startsWith("ready ");
