@@ -52,10 +52,8 @@ final class ResendRules {
         KeyWrite action = request.action();
         switch (action) {
             case KeyWrite.UpdateMap(MapUpdate update)
-                    when storesReceipts && update.receipt() != null -> {
-                kept = null;
-                isProtected = true;
-            }
+                    when storesReceipts && update.receipt() != null ->
+                    isProtected = true;
             case KeyWrite.UpdateMap(MapUpdate update) -> {
                 action = new KeyWrite.UpdateMap(update.withReceipt(null));
                 isProtected =

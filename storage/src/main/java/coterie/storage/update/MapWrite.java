@@ -59,8 +59,7 @@ import org.jspecify.annotations.Nullable;
  *     early
  * @param maxSingleIds how many ids get entries of their own before {@link IdBlock}s are used.
  *     Blocks are a last resort, because an increment sends its whole block
- * @param attempt the client's attempt, or null. It must be null for an increment, and for an update
- *     with a receipt
+ * @param attempt the client's attempt, or null. It must be null for an increment
  */
 public record MapWrite(
         MapUpdate update,
@@ -223,7 +222,16 @@ public record MapWrite(
     }
 
     private CausalContext cancellationFor(Siblings siblings) {
-        return attempt == null ? CausalContext.EMPTY : attempt.cancellationFor(siblings.context());
+        Attempt own = attemptAsTag();
+        return own == null ? CausalContext.EMPTY : own.cancellationFor(siblings.context());
+    }
+
+    /**
+     * An update with a receipt needs no tag, and cancels nothing. Its attempt only shows whether a
+     * resend has cancelled it before the cluster had receipts.
+     */
+    private @Nullable Attempt attemptAsTag() {
+        return update.receipt() == null ? attempt : null;
     }
 
     /** One application of the update. */
@@ -328,7 +336,7 @@ public record MapWrite(
                     return repeat(base, isSameIncrement);
                 }
                 if (entry != null
-                        && attempt != null
+                        && attemptAsTag() != null
                         && (context == null || !sibling.isCoveredBy(context))) {
                     // The new entry may replace this one, which the client has not seen. Remove its
                     // tag, because a resend that cancelled it would lose both.
@@ -572,7 +580,8 @@ public record MapWrite(
          * cancellation of the earlier attempts, and the other replicas would wait for that in vain.
          */
         private boolean isResend() {
-            return attempt != null && attempt.number() > 1;
+            Attempt own = attemptAsTag();
+            return own != null && own.isResend();
         }
 
         private Sibling toSibling(Draft draft, Dot dot) {
@@ -618,7 +627,7 @@ public record MapWrite(
 
     private Map<MapEntry.Identity, Draft> drafts(long minMillis, boolean isLargeMap) {
         Map<MapEntry.Identity, Draft> drafts = new LinkedHashMap<>();
-        Attempt tag = attempt != null ? attempt : receiptTag();
+        Attempt tag = update.receipt() == null ? attempt : receiptTag();
         for (MapEntry entry : update.added()) {
             // Removed ids hide the late copies of an increment. A tag lets a merge drop them too,
             // so that they do not keep an empty map alive, but would slow down a busy counter.
