@@ -77,11 +77,10 @@ final class ObservedEngine implements StorageEngine {
     @Override
     public void update(List<CommitStep> steps) {
         Interceptor interceptor = cluster.interceptor();
-        if (interceptor.isCheckedByTest(steps.getFirst().slot().key())) {
-            commit(steps.stream().map(step -> interceptor.alterStep(node, step)).toList());
-            return;
-        }
-        UpdateOutcome fakeOutcome = faults.fakeOutcome(steps.getFirst().update());
+        UpdateOutcome fakeOutcome =
+                interceptor.isCheckedByTest(steps.getFirst().slot().key())
+                        ? null
+                        : faults.fakeOutcome(steps.getFirst().update());
         if (fakeOutcome != null) {
             mailbox.post(() -> steps.getFirst().listener().onCompleted(fakeOutcome));
             return;
@@ -89,6 +88,11 @@ final class ObservedEngine implements StorageEngine {
         List<CommitStep> observedSteps = new ArrayList<>();
         Observer precedingWrite = null;
         for (CommitStep step : steps) {
+            // One commit can purge both a key of the scenario and one of the test.
+            if (interceptor.isCheckedByTest(step.slot().key())) {
+                observedSteps.add(interceptor.alterStep(node, step));
+                continue;
+            }
             Observer observer = new Observer(step, precedingWrite);
             observedSteps.add(
                     new CommitStep(
