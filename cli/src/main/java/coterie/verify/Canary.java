@@ -12,15 +12,19 @@ import coterie.client.Request;
 import coterie.client.Response;
 import coterie.client.StrongBucket;
 import coterie.client.Versioned;
+import coterie.http.keys.body.ContextTokens;
 import coterie.http.keys.body.MapDocument;
+import coterie.ring.Key;
 import coterie.verify.VerificationResults.Guarantee;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -134,11 +138,21 @@ public final class Canary {
                     client.with("Coterie-Consistency", "session")
                             .bucket(bucket, raw, (first, _) -> first)
                             .blocking();
-            feedCopies.add(new FeedCopy(ordinaryKeys::changes, ordinaryKeys::get, runId));
+            feedCopies.add(
+                    new FeedCopy(
+                            ordinaryKeys::changes,
+                            ordinaryKeys::get,
+                            state -> plainContext(bucket, state),
+                            runId));
             if (withStrong) {
                 BlockingStrongBucket<byte[]> strongKeys =
                         client.strongBucket(bucket, raw).blocking();
-                feedCopies.add(new FeedCopy(strongKeys::changes, strongKeys::get, runId));
+                feedCopies.add(
+                        new FeedCopy(
+                                strongKeys::changes,
+                                strongKeys::get,
+                                state -> String.valueOf(state.version()),
+                                runId));
             }
         } else {
             guarantees.remove(Guarantee.FEED_COMPLETE);
@@ -636,5 +650,12 @@ public final class Canary {
                                     .toArray(CompletableFuture<?>[]::new))
                     .join();
         }
+    }
+
+    /** The same writes have a longer context once an upgrade has become final. */
+    private static String plainContext(String bucket, Versioned<byte[]> state) {
+        Key key = Key.of(bucket, state.key().getBytes(StandardCharsets.UTF_8));
+        String token = Objects.requireNonNull(state.version());
+        return ContextTokens.encode(key, ContextTokens.decode(key, token).context(), null);
     }
 }

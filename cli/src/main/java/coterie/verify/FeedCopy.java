@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class FeedCopy {
     private final BiFunction<String, ChangeOptions, ChangePage<byte[]>> readFeed;
     private final Function<String, Versioned<byte[]>> readKey;
+    private final Function<Versioned<byte[]>, String> readVersion;
     private final ChangeOptions options;
     private final Map<String, String> versions = new TreeMap<>();
     private String cursor = ChangePage.START;
@@ -22,7 +23,9 @@ final class FeedCopy {
     FeedCopy(
             BiFunction<String, ChangeOptions, ChangePage<byte[]>> readFeed,
             Function<String, Versioned<byte[]>> readKey,
+            Function<Versioned<byte[]>, String> readVersion,
             String prefix) {
+        this.readVersion = readVersion;
         this.readFeed = readFeed;
         this.readKey = readKey;
         this.options = ChangeOptions.DEFAULT.prefix(prefix);
@@ -35,9 +38,9 @@ final class FeedCopy {
         cursor = page.cursor();
     }
 
-    private static String versionOf(Versioned<byte[]> state) {
+    private String versionOf(Versioned<byte[]> state) {
         return state.value()
-                .map(value -> state.version() + " " + new String(value, UTF_8))
+                .map(value -> readVersion.apply(state) + " " + new String(value, UTF_8))
                 .orElse("");
     }
 

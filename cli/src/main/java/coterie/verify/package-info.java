@@ -1,7 +1,8 @@
 /**
  * Checks a live cluster from the outside. {@code Canary} generates the load, {@code ChainChecker}
  * checks each response, and {@code VerificationResults} holds the results. {@code HistoryRecorder}
- * writes the operations for an outside checker. This package depends only on the Java client.
+ * writes the operations for an outside checker. It reaches the cluster only through the Java
+ * client.
  *
  * <p>With {@code --changes}, a {@code FeedCopy} must end equal to the bucket. With {@code --maps},
  * {@code MapChecker} checks that each increment counts once, and that additions and removals are
