@@ -23,7 +23,7 @@ final class FailureMapper {
                     + " (--overwrite), or with the bucket property overwrite";
 
     private static final String ID_ADVICE =
-            "ids are removed after about half an hour if all members are up, and do not block updates without one";
+            "that space is freed after about half an hour if all members are up, and ids do not block updates without one";
 
     private FailureMapper() {}
 
@@ -256,19 +256,19 @@ final class FailureMapper {
                     "'" + key + "' has a value that the context does not cover");
         }
         Problem problem = problem(key, rejected, action instanceof KeyWrite.UpdateMap);
-        if (!(action instanceof KeyWrite.UpdateMap(MapUpdate update))
-                || (update.receipt() == null && !update.hasRequestId())) {
+        if (!(action instanceof KeyWrite.UpdateMap(MapUpdate update))) {
             return problem;
         }
         if (rejected instanceof Change.SiblingsTooLarge(long limit) && limit != update.maxBytes()) {
             return Problem.of(
                             ProblemCode.TOO_MANY_SIBLINGS,
-                            "the map '%s' would have more than %s bytes of request ids"
+                            "the map '%s' would have more than %s bytes of request ids and removed counters"
                                     .formatted(key, limit))
                     .with("limit", limit)
                     .withAdvice(ID_ADVICE);
         }
         return rejected instanceof Change.TooManySiblings
+                        && (update.receipt() != null || update.hasRequestId())
                 ? problem.withAdvice("entries for request ids are counted separately")
                         .withAdvice(ID_ADVICE)
                 : problem;

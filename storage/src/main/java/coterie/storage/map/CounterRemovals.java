@@ -10,7 +10,6 @@ import coterie.storage.version.MapExpiry;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -25,13 +24,6 @@ import java.util.stream.Stream;
  * removal has seen. They are ordinary siblings, so merging needs no rule for them.
  */
 public final class CounterRemovals {
-
-    /**
-     * The most {@linkplain #idle idle} removals that a map keeps. Beyond it, a write drops the
-     * oldest. Only folding and purging free removals otherwise, and both wait while a member is
-     * down, so the map would grow without limit.
-     */
-    public static final int MAX_IDLE = MapUpdate.MAX_ENTRIES;
 
     /** Successive shares, of which the actor extends only the latest. */
     private record Series(String field, Actor actor, boolean isBlock) {
@@ -160,7 +152,7 @@ public final class CounterRemovals {
         return latest;
     }
 
-    /** Also drops the idle removals that the new ones make obsolete, or that exceed the limit. */
+    /** Also drops the idle removals that the new ones make obsolete. */
     private static Siblings add(
             CausalContext context,
             List<Sibling> values,
@@ -168,23 +160,16 @@ public final class CounterRemovals {
             boolean awaitExpiry,
             Writer writer) {
         Set<Dot> dropped = new HashSet<>();
-        List<Sibling> idle = new ArrayList<>();
         for (Sibling sibling : idle(values)) {
             CounterRemoval earlier = CounterRemoval.decode(sibling);
             CounterRemoval next = added.get(Series.of(earlier));
             if (next != null && next.seenCounter() >= earlier.seenCounter()) {
                 dropped.add(sibling.dot());
-            } else {
-                idle.add(sibling);
             }
         }
         // Record no removal for the writer's own shares. A removal only corrects later versions of
         // a share, and the writer will not extend a share that it has removed.
         added.keySet().removeIf(series -> series.actor().equals(writer.actor));
-        idle.stream()
-                .sorted(Comparator.comparingLong(Sibling::writtenAtMillis))
-                .limit(Math.max(0, idle.size() + added.size() - MAX_IDLE))
-                .forEach(sibling -> dropped.add(sibling.dot()));
         values.removeIf(sibling -> dropped.contains(sibling.dot()));
         Dot dot = null;
         for (CounterRemoval removal : added.values()) {

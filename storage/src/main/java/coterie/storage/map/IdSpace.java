@@ -3,7 +3,10 @@ package coterie.storage.map;
 import coterie.storage.version.EntryCounts;
 import coterie.storage.version.Siblings;
 
-/** The limits on the entries of a map that hold request ids. */
+/**
+ * The limits on the entries of a map that hold request ids, and on its records of removed counters.
+ * Only a fold frees either, and folds wait while a member is down.
+ */
 public record IdSpace(int maxEntries, long maxBytes) {
 
     public static final int WARNING_PERCENT = 75;
@@ -30,8 +33,19 @@ public record IdSpace(int maxEntries, long maxBytes) {
     }
 
     private boolean isNearlyFull(Siblings siblings) {
-        EntryCounts counts = EntryCounts.of(siblings.values());
-        return 100L * counts.idEntries() / maxEntries >= WARNING_PERCENT
-                || 100 * (counts.idBytes() + counts.receiptBytes()) >= WARNING_PERCENT * maxBytes;
+        return isUsedTo(WARNING_PERCENT, EntryCounts.of(siblings.values()));
+    }
+
+    public boolean isFull(EntryCounts counts) {
+        return isUsedTo(100, counts);
+    }
+
+    private boolean isUsedTo(int percent, EntryCounts counts) {
+        return 100L * (counts.idEntries() + counts.removals()) / maxEntries >= percent
+                || 100 * usedBytes(counts) >= percent * maxBytes;
+    }
+
+    public static long usedBytes(EntryCounts counts) {
+        return counts.idBytes() + counts.receiptBytes() + counts.removalBytes();
     }
 }

@@ -43,8 +43,14 @@ final class MapLimits {
             return new Change.TooManySiblings(maxIdEntries);
         }
         if ((addsReceipt || later.idBytes() > earlier.idBytes())
-                && later.idBytes() + later.receiptBytes()
-                        > Math.max(maxIdBytes, earlier.idBytes() + earlier.receiptBytes())) {
+                && IdSpace.usedBytes(later) > Math.max(maxIdBytes, IdSpace.usedBytes(earlier))) {
+            return new Change.SiblingsTooLarge(maxIdBytes);
+        }
+        // Dropping the record of a removal could bring its count back, and removals must always
+        // succeed. So the counters whose removal would add further records are rejected instead.
+        if (later.totals() > earlier.totals()
+                && later.removals() > MapUpdate.MAX_ENTRIES
+                && idSpace.isFull(later)) {
             return new Change.SiblingsTooLarge(maxIdBytes);
         }
         Size earlierSize = Size.withoutIds(earlier);

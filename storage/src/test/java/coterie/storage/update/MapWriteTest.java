@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.ring.property.Property;
 import coterie.storage.MapReplica;
 import coterie.storage.map.CounterFolding;
-import coterie.storage.map.CounterRemovals;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
@@ -188,29 +187,33 @@ class MapWriteTest {
     }
 
     @Test
-    void theOldestIdleRemovalsGiveWayAtTheLimit() {
-        a.increment("", 1_000);
-        b.merge(a.siblings());
+    void aRemovedCountStaysRemovedHoweverManyRemovalsFollow() {
+        MapReplica away = new MapReplica(3);
+        away.increment("", 1_000);
+        b.merge(away.siblings());
         b.update(clearing("n"));
-        a.update(
-                adding(
-                        IntStream.range(1, CounterRemovals.MAX_IDLE)
-                                .mapToObj(i -> MapEntry.counter("c" + i, "", 1))
-                                .toArray(MapEntry[]::new)));
         b.wallMillis++;
 
-        for (String field : List.of("c1", "one more")) {
-            a.merge(b.siblings());
-            a.update(adding(MapEntry.counter(field, "", 1)));
+        int rounds = 0;
+        while (a.update(newCounters(rounds)) instanceof Change.Store) {
+            assertThat(++rounds).isLessThan(20);
             b.merge(a.siblings());
-            b.write(Tombstone.TOMBSTONE, null);
-
-            assertThat(EntryCounts.of(b.siblings().values()).removals())
-                    .isEqualTo(CounterRemovals.MAX_IDLE);
+            assertThat(b.write(Tombstone.TOMBSTONE, null)).isInstanceOf(Change.Store.class);
+            a.merge(b.siblings());
         }
-        assertThat(b.siblings().values())
-                .allMatch(sibling -> sibling.writtenAtMillis() == b.wallMillis);
-        assertThat(b.siblings().isAbsent()).isTrue();
+
+        assertThat(rounds).isGreaterThan(10);
+        assertThat(a.update(adding(TEA))).isInstanceOf(Change.Store.class);
+        away.increment("", 1);
+        b.merge(away.siblings());
+        assertThat(b.counterValue()).isEqualTo(1);
+    }
+
+    private static MapUpdate newCounters(int round) {
+        return adding(
+                IntStream.range(0, MapUpdate.MAX_ENTRIES)
+                        .mapToObj(i -> MapEntry.counter(round + "c" + i, "", 1))
+                        .toArray(MapEntry[]::new));
     }
 
     @Test
