@@ -323,8 +323,7 @@ final class Call {
         node.inFlight.addAndGet(connections);
         try {
             if (isProbing) {
-                Duration time = min(min(timeout, Endpoint.PROBE_TIMEOUT), timeLeft());
-                node.onResponse(node.checkHealth("/health/live", time, abort));
+                checkLiveness(node);
             }
             Duration nodeWait = plan.nodeWait();
             Request current = plan.poll() == null ? request : plan.poll().request().apply(nodeWait);
@@ -341,6 +340,11 @@ final class Call {
         } finally {
             node.inFlight.addAndGet(-connections);
         }
+    }
+
+    private void checkLiveness(Endpoint node)
+            throws IOException, TimeoutException, InterruptedException {
+        node.checkLiveness(min(min(timeout, Endpoint.PROBE_TIMEOUT), timeLeft()), abort);
     }
 
     /** Once a frozen node has a write that is not idempotent, it cannot go to another node. */
@@ -385,9 +389,21 @@ final class Call {
             response = exchange.poll(interval);
         }
         int status = response.statusCode();
-        if ((status <= 300 || status == 304)
-                && !ClusterHeader.isFromNode(response, transport.acceptsOlderNodes)) {
-            Response.closeUnchecked(response.body());
+        boolean isSuccess = status <= 300 || status == 304;
+        boolean isAccepted = false;
+        try {
+            if ((isSuccess || status == 404 || status == 412)
+                    && transport.acceptsOlderNodes
+                    && !node.isSenderOf(response)) {
+                checkLiveness(node);
+            }
+            isAccepted = !isSuccess || node.isSenderOf(response);
+        } finally {
+            if (!isAccepted) {
+                Response.closeUnchecked(response.body());
+            }
+        }
+        if (!isAccepted) {
             throw new ForeignResponseException(ClusterHeader.describeForeign(status));
         }
         node.onResponse(response);
@@ -497,8 +513,7 @@ final class Call {
             // A proxy at the given URLs may add the access token.
             node.distrust();
             retryOr(node, false, () -> finish(deliver));
-        } else if ((status == 404 || status == 412)
-                && !ClusterHeader.isFromNode(httpResponse, transport.acceptsOlderNodes)) {
+        } else if ((status == 404 || status == 412) && !node.isSenderOf(httpResponse)) {
             // The caller would take these for a missing key or a failed condition.
             String detail = node.url + ": " + ClusterHeader.describeForeign(status);
             boolean isUnknown = !isRead && response.earlierAttemptMayHaveApplied();

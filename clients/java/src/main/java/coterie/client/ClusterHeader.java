@@ -1,6 +1,9 @@
 package coterie.client;
 
-import java.net.http.HttpHeaders;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.http.HttpResponse;
 
 /** Tells the responses of nodes, which name their cluster, from those of other programs. */
@@ -10,18 +13,19 @@ final class ClusterHeader {
 
     private ClusterHeader() {}
 
-    static boolean isFromNode(HttpResponse<?> response, boolean acceptsOlderNodes) {
-        return response.headers().firstValue(NAME).isPresent()
-                || (acceptsOlderNodes && mayBeFromRelease010(response));
+    static boolean isIn(HttpResponse<?> response) {
+        return response.headers().firstValue(NAME).isPresent();
     }
 
-    /** Nodes of 0.10 do not name their cluster. Delete this when their support ends. */
-    private static boolean mayBeFromRelease010(HttpResponse<?> response) {
-        HttpHeaders headers = response.headers();
-        return headers.firstValue("Cache-Control").orElse("").matches("no-store|no-cache")
-                && (response.statusCode() == 204
-                        || headers.allValues("Cross-Origin-Resource-Policy")
-                                .contains("same-origin"));
+    /**
+     * Nodes of 0.10 do not name their cluster, so their response to {@code /health/live} identifies
+     * them. Delete this when their support ends.
+     */
+    static boolean isLivenessOfRelease010(HttpResponse<InputStream> response) throws IOException {
+        return response.headers().allValues("Cross-Origin-Resource-Policy").contains("same-origin")
+                && new String(response.body().readAllBytes(), UTF_8)
+                        .strip()
+                        .equals("{\"status\":\"live\"}");
     }
 
     static String describeForeign(int status) {

@@ -32,6 +32,7 @@ final class Endpoint {
     private volatile @Nullable String region;
     private final AtomicInteger probes = new AtomicInteger();
     private volatile boolean isIdentified;
+    private volatile boolean isOlderNode;
     private volatile boolean isSick;
     private volatile boolean isReady = true;
     private volatile @Nullable Long failedAtNanos;
@@ -149,6 +150,20 @@ final class Endpoint {
         return !response.headers().firstValue("Coterie-Health").orElse("healthy").equals("healthy");
     }
 
+    boolean isSenderOf(HttpResponse<?> response) {
+        return isOlderNode || ClusterHeader.isIn(response);
+    }
+
+    void checkLiveness(Duration timeout, CompletableFuture<Void> abort)
+            throws IOException, TimeoutException, InterruptedException {
+        HttpResponse<InputStream> response = checkHealth("/health/live", timeout, abort);
+        isOlderNode =
+                transport.acceptsOlderNodes
+                        && !ClusterHeader.isIn(response)
+                        && ClusterHeader.isLivenessOfRelease010(response);
+        onResponse(response);
+    }
+
     void onFailure() {
         failedAtNanos = System.nanoTime();
     }
@@ -180,7 +195,7 @@ final class Endpoint {
     }
 
     /** Exchanges a health check, which has no access token. */
-    HttpResponse<InputStream> checkHealth(
+    private HttpResponse<InputStream> checkHealth(
             String path, Duration timeout, CompletableFuture<Void> abort)
             throws IOException, TimeoutException, InterruptedException {
         RevocableBody body = new RevocableBody(new byte[0], true);
