@@ -117,6 +117,17 @@ class LostDataTest extends LossScenario {
         assertThat(get(3)).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"attempt", "put", "delete"})
+    void lateWriteThroughAReplacedDiskLeavesTheLoss(String kind) {
+        put(KEY, VALUE, 3, Quorum.Kind.STRICT);
+        PutRequest late = partialWrite(kind);
+        loseKey(3);
+        replaceCoordinatorsDiskWithoutRefill();
+
+        assertThat(send(late)).isEqualTo("lost");
+    }
+
     private PutRequest partialWrite(String kind) {
         Value value = kind.equals("delete") ? Tombstone.TOMBSTONE : VALUE;
         PutRequest put = new PutRequest(KEY, value, null, null, null, null, TIMEOUT_NANOS);

@@ -101,7 +101,7 @@ final class WriteAttempt {
 
     void start() {
         switch (request.action()) {
-            case KeyWrite.Store(Value value) -> unlessRepeated(() -> put(value));
+            case KeyWrite.Store(Value value) -> unlessRepeated(() -> store(value));
             case KeyWrite.UpdateMap(MapUpdate update) -> unlessLost(() -> updateMap(update));
             case KeyWrite.Restore restore -> restore(restore);
             case KeyWrite.StoreTouched(Siblings siblings) -> touch(siblings);
@@ -170,6 +170,31 @@ final class WriteAttempt {
                 write.run();
             }
         }
+    }
+
+    /**
+     * A first attempt without a context creates a key, but may be late. An unverified replica does
+     * not know whether the key has been lost meanwhile, so it asks the others.
+     */
+    private void store(Value value) {
+        Attempt attempt = request.options().attempt();
+        if (attempt != null
+                && !attempt.overwrites()
+                && request.context() == null
+                && readSiblings == null
+                && self.isPrimary()
+                && claim() == Claim.UNVERIFIED) {
+            readMajority(ReadPurpose.FIND_LOSS, false, _ -> ifStillPrimary(() -> put(value)));
+        } else {
+            put(value);
+        }
+    }
+
+    private Claim claim() {
+        Key key = request.key();
+        return shard.trust()
+                .evidenceFor(shard.rings().partitionOf(key), key.bucket(), quorum.n(), 1)
+                .claim();
     }
 
     /**
@@ -284,7 +309,7 @@ final class WriteAttempt {
     private void unlessLost(Runnable update) {
         Key key = request.key();
         PartitionId partition = shard.rings().partitionOf(key);
-        Claim claim = shard.trust().evidenceFor(partition, key.bucket(), quorum.n(), 1).claim();
+        Claim claim = claim();
         boolean mayBeNewReplica =
                 bucket.lowestN() < bucket.n()
                         || !shard.placement()

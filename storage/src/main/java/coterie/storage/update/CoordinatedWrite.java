@@ -297,14 +297,17 @@ public record CoordinatedWrite(
     }
 
     /**
-     * Whether the record is lost, and the write may be older than the values that were in it. A
-     * context comes from a read before the loss, and the record may have cancelled an attempt.
+     * Whether the key may be lost, and the write may be older than its lost values. A context comes
+     * from a read before the loss, and the record may have cancelled an attempt. A replica that
+     * lacks the record of which a context tells cannot know of the loss.
      */
     private boolean wouldHideLoss(RecordLookup current) {
+        if (lastWriteWins || overwrites || (attempt != null && attempt.overwrites())) {
+            return false;
+        }
         return current.isLost()
-                && !lastWriteWins
-                && !overwrites
-                && (attempt == null ? context != null : !attempt.overwrites());
+                ? attempt != null || context != null
+                : context != null && !context.isEmpty() && current.siblings().hasNoWrite();
     }
 
     @Override
