@@ -1,103 +1,189 @@
 package coterie.benchmarks.endtoend;
 
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.harness.PairedRatio;
 import coterie.benchmarks.load.ProcessCluster;
-import coterie.benchmarks.load.SystemUnderTest;
+import coterie.benchmarks.load.RunResult;
+import coterie.benchmarks.load.StandingLoad;
 import coterie.benchmarks.load.VariantSummary;
+import coterie.benchmarks.load.workload.ConsistencySettings;
 import coterie.benchmarks.load.workload.Mix;
 import coterie.benchmarks.load.workload.Variant;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
 
-/** Compares this build with another, such as the last release, in interleaved runs. */
+/**
+ * Compares this build with another, such as the last release. A shared host changes its speed
+ * within seconds, so both clusters keep running, and the load switches between them ten times a
+ * second. Two JVMs of one build also differ, by what they have compiled, so each run starts a fresh
+ * pair of clusters.
+ */
 final class BaselineExperiment {
 
-    private static final String LAST_WRITE_WINS_BUCKET = "last";
-    private static final List<Integer> PERCENTAGES_OF_PEAK = List.of(50, 10);
+    private static final Duration TURN = Duration.ofMillis(100);
+
+    /** The spread between these parts of a run gives its error. */
+    private static final int BLOCKS = 10;
+
+    private static final int MIN_PAIRS_PER_BLOCK = 10;
+
+    /** A rate at which requests seldom meet, so that any wait shows in their latency. */
+    private static final int LIGHT_RATE = 500;
+
+    enum Load {
+        mixed,
+        reads,
+        writes,
+        overwrites,
+        siblings,
+        strong,
+        light
+    }
+
+    /** The results of one load, with those of each block of each run. */
+    private record Comparison(VariantSummary current, VariantSummary baseline) {
+
+        Comparison(Testbed.Case current, Testbed.Case baseline) {
+            this(current.newSummary(), baseline.newSummary());
+        }
+
+        String describe() {
+            return format(
+                    "%s ÷ baseline: CPU time %s, throughput %s, median latency %s",
+                    current.name(),
+                    ratio(RunResult::serverMicros),
+                    ratio(RunResult::throughput),
+                    ratio(block -> block.stats().latencies().getValueAtPercentile(50)));
+        }
+
+        private String ratio(ToDoubleFunction<RunResult> metric) {
+            return PairedRatio.describeWithError(
+                    current.results(), baseline.results(), metric, BLOCKS);
+        }
+    }
 
     private final Testbed testbed;
     private final List<String> baselineLauncher;
+    private final List<Load> loads;
+    private final int pairsPerBlock;
 
     /**
      * @param baselineLauncher the command that runs the other build
      */
-    BaselineExperiment(Testbed testbed, List<String> baselineLauncher) {
+    BaselineExperiment(Testbed testbed, List<String> baselineLauncher, List<Load> loads) {
         this.testbed = testbed;
         this.baselineLauncher = baselineLauncher;
+        this.loads = loads;
+        this.pairsPerBlock =
+                (int) Math.max(MIN_PAIRS_PER_BLOCK, testbed.size().runDuration().dividedBy(TURN));
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
-        try (ProcessCluster currentCluster = testbed.startNodes();
-                ProcessCluster baselineCluster =
-                        new ProcessCluster(baselineLauncher).startServe(Testbed.NODES, List.of())) {
-            List<Testbed.Case> currentCases = cases(currentCluster, "");
-            List<Testbed.Case> baselineCases = cases(baselineCluster, ", baseline");
-            List<VariantSummary> rows = new ArrayList<>();
-            List<String> notes =
-                    new ArrayList<>(List.of("the peak is this build's throughput with 50% reads"));
-            for (int i = 0; i < currentCases.size(); i++) {
-                List<Testbed.Case> pair = List.of(currentCases.get(i), baselineCases.get(i));
-                // Warm up again, because each new kind of request triggers JIT recompilation.
-                testbed.warmUp(pair);
-                List<VariantSummary> measured =
-                        testbed.measureCompiled(pair.getFirst().name(), pair);
-                rows.addAll(measured);
-                notes.add(measured.getFirst().pairedRatiosTo(measured.getLast()));
-                if (i == 0) {
-                    rows.addAll(measureAtPartialLoad(pair, rows.getFirst().perSecond()));
+        Map<Load, Comparison> comparisons = new EnumMap<>(Load.class);
+        for (int run = 1; run <= testbed.size().runs(); run++) {
+            try (ProcessCluster currentCluster = testbed.startNodes();
+                    ProcessCluster baselineCluster =
+                            new ProcessCluster(baselineLauncher)
+                                    .startServe(Testbed.NODES, List.of())) {
+                Testbed.Case currentKeys = preload(currentCluster);
+                Testbed.Case baselineKeys = preload(baselineCluster);
+                for (Load load : loads) {
+                    testbed.progress().println("run " + run + ": " + load);
+                    Testbed.Case current = caseOf(load, currentKeys, "");
+                    Testbed.Case baseline = caseOf(load, baselineKeys, ", baseline");
+                    compare(
+                            current,
+                            baseline,
+                            comparisons.computeIfAbsent(
+                                    load, _ -> new Comparison(current, baseline)));
                 }
             }
+        }
+        List<String> notes = new ArrayList<>();
+        notes.add(
+                format(
+                        "%d pairs of turns of 0.1 s in each run; ± is two standard errors",
+                        BLOCKS * pairsPerBlock));
+        List<VariantSummary> rows = new ArrayList<>();
+        for (Comparison comparison : comparisons.values()) {
+            notes.add(comparison.describe());
+            rows.addAll(List.of(comparison.current(), comparison.baseline()));
+        }
+        return new ExperimentResult(
+                "baseline", "This build and the baseline: R=2, W=2, 1 KiB", notes, rows);
+    }
 
-            return new ExperimentResult(
-                    "baseline", "This build and the baseline: R=2, W=2, 1 KiB", notes, rows);
+    private void compare(Testbed.Case currentCase, Testbed.Case baselineCase, Comparison results)
+            throws IOException, InterruptedException {
+        try (StandingLoad current = currentCase.bench().standingLoad(currentCase.trial());
+                StandingLoad baseline = baselineCase.bench().standingLoad(baselineCase.trial())) {
+            // Each new kind of request makes the JVMs compile again.
+            testbed.rounds()
+                    .awaitCompilation(currentCase.name(), () -> runBlock(current, baseline, 0));
+            for (int block = 1; block <= BLOCKS; block++) {
+                List<RunResult> pair = runBlock(current, baseline, block);
+                results.current().add(pair.getFirst());
+                results.baseline().add(pair.getLast());
+            }
         }
     }
 
-    private List<VariantSummary> measureAtPartialLoad(List<Testbed.Case> pair, double peak)
-            throws IOException, InterruptedException {
-        List<Testbed.Case> cases = new ArrayList<>();
-        for (int percent : PERCENTAGES_OF_PEAK) {
-            String name = percent + " % of the peak";
-            cases.add(pair.getFirst().atRate(name, peak * percent / 100));
-            cases.add(pair.getLast().atRate(name + ", baseline", peak * percent / 100));
+    private List<RunResult> runBlock(StandingLoad current, StandingLoad baseline, int block)
+            throws IOException {
+        for (int pair = 0; pair < pairsPerBlock; pair++) {
+            current.takeTurn(TURN);
+            baseline.takeTurn(TURN);
         }
-        return testbed.measureInterleaved(cases);
+        return List.of(current.finishRun(block), baseline.finishRun(block));
     }
 
-    private List<Testbed.Case> cases(ProcessCluster cluster, String suffix)
-            throws IOException, InterruptedException {
-        cluster.setBucketProperties(LAST_WRITE_WINS_BUCKET, "{\"conflict\":\"last-write-wins\"}");
-        int keys = testbed.size().keys();
-        SystemUnderTest nodes = cluster.allNodes();
-        Testbed.Case mixed =
-                testbed.newCase(
-                                nodes,
-                                LAST_WRITE_WINS_BUCKET,
-                                keys,
-                                Testbed.VALUE_BYTES,
-                                testbed.closedLoop("50% reads" + suffix, Mix.A, 2, 2))
-                        .preload();
-        Variant strong = testbed.uniformClosedLoop("uncached strong writes" + suffix, Mix.W, 2, 2);
-        List<Testbed.Case> cases =
-                List.of(
-                        mixed,
-                        mixed.with(testbed.closedLoop("reads" + suffix, Mix.C, 2, 2)),
-                        mixed.with(testbed.closedLoop("writes" + suffix, Mix.W, 2, 2)),
-                        testbed.newCase(
-                                nodes,
-                                "siblings",
-                                keys,
-                                Testbed.VALUE_BYTES,
-                                testbed.closedLoop("writes with siblings" + suffix, Mix.W, 2, 2),
-                                false),
-                        testbed.newCase(
-                                nodes,
-                                "strong",
-                                20 * keys,
-                                Testbed.VALUE_BYTES,
-                                strong.with(strong.quorums().withStrong(true))));
+    private Testbed.Case preload(ProcessCluster cluster) throws IOException, InterruptedException {
+        return testbed.newCase(
+                        cluster.allNodes(),
+                        "bench",
+                        testbed.size().keys(),
+                        Testbed.VALUE_BYTES,
+                        testbed.closedLoop("loading", Mix.A, 2, 2))
+                .preload();
+    }
 
-        testbed.warmUp(mixed);
-        return cases;
+    private Testbed.Case caseOf(Load load, Testbed.Case loaded, String suffix) {
+        String name = load + suffix;
+        Variant writes = testbed.closedLoop(name, Mix.W, 2, 2);
+        return switch (load) {
+            case mixed -> loaded.with(testbed.closedLoop(name, Mix.A, 2, 2));
+            case reads -> loaded.with(testbed.closedLoop(name, Mix.C, 2, 2));
+            case writes -> loaded.with(writes);
+            case overwrites ->
+                    loaded.with(
+                            writes.with(
+                                    writes.quorums()
+                                            .with(ConsistencySettings.Setting.overwrite, "true")));
+            case siblings ->
+                    testbed.newCase(
+                            loaded.trial().servers(),
+                            "siblings",
+                            testbed.size().keys(),
+                            Testbed.VALUE_BYTES,
+                            writes,
+                            false);
+            // So many keys that the proposers cannot cache them.
+            case strong ->
+                    testbed.newCase(
+                            loaded.trial().servers(),
+                            "strong",
+                            20 * testbed.size().keys(),
+                            Testbed.VALUE_BYTES,
+                            testbed.uniformClosedLoop(name, Mix.W, 2, 2)
+                                    .with(writes.quorums().withStrong(true)));
+            case light ->
+                    loaded.with(testbed.closedLoop(name, Mix.A, 2, 2)).atRate(name, LIGHT_RATE);
+        };
     }
 }

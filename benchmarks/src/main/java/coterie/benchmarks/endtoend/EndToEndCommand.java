@@ -57,6 +57,13 @@ public final class EndToEndCommand extends BenchmarkCommand {
                             + " are compared, and other parts run only if --only names them.")
     private List<String> baseline = List.of();
 
+    @Option(
+            names = "--loads",
+            split = ",",
+            paramLabel = "LOAD",
+            description = "What --baseline compares: ${COMPLETION-CANDIDATES}. Default: all.")
+    private List<BaselineExperiment.Load> loads = List.of(BaselineExperiment.Load.values());
+
     @Mixin private final CassandraOptions cassandra = new CassandraOptions();
     @Mixin private final SickNodeOptions sickNode = new SickNodeOptions();
     @Mixin private final TestbedOptions options = new TestbedOptions();
@@ -94,7 +101,7 @@ public final class EndToEndCommand extends BenchmarkCommand {
             sections.add(new ClientsExperiment(testbed).measure());
         }
         if (!baseline.isEmpty()) {
-            sections.add(new BaselineExperiment(testbed, baseline).measure());
+            sections.add(new BaselineExperiment(testbed, baseline, loads).measure());
         }
         if (isSelected(Experiment.keys)) {
             sections.add(new ColdDataExperiment(testbed, baseline, cassandra.create()).measure());

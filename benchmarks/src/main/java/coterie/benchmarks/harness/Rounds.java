@@ -79,14 +79,16 @@ public final class Rounds {
     public void printNotes(PrintWriter out) {
         if (counters.get().ticks() == 0) {
             out.println("- compilation and stolen CPU time are checked only on Linux");
-        } else if (kept > 0) {
+            return;
+        }
+        if (kept > 0) {
             out.println(
                     format(
                                     "- rounds: %d kept, %d discarded because the host stole over %d%%",
                                     kept, repetitions, TOLERATED_PERCENT)
                             + " of the CPU time");
-            notes.forEach(note -> out.println("- " + note));
         }
+        notes.forEach(note -> out.println("- " + note));
     }
 
     private <T> T keep(String name, Attempt<T> attempt) {

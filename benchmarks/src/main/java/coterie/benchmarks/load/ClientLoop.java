@@ -79,20 +79,25 @@ final class ClientLoop implements Callable<IntervalStats> {
     @Override
     public IntervalStats call() throws IOException {
         try (Selector selector = Selector.open()) {
-            long now = System.nanoTime();
-            nextTimeoutCheckNanos = now;
-            while (sendDueRequests(selector, now) || inFlight > 0) {
-                await(selector, now);
-                takeDriverResponses();
-                now = System.nanoTime();
-                checkBackoffsAndTimeouts(now);
-            }
-            if (window.hasEndedAt(now)) {
-                arrivals.dropDueBefore(window.endNanos(), this::onDropped);
-            }
+            run(selector);
             return intervalStats;
         } finally {
             clients.forEach(LoadClient::close);
+        }
+    }
+
+    /** Like {@link #call}, but leaves the connections open. */
+    void run(Selector selector) throws IOException {
+        long now = System.nanoTime();
+        nextTimeoutCheckNanos = now;
+        while (sendDueRequests(selector, now) || inFlight > 0) {
+            await(selector, now);
+            takeDriverResponses();
+            now = System.nanoTime();
+            checkBackoffsAndTimeouts(now);
+        }
+        if (window.hasEndedAt(now)) {
+            arrivals.dropDueBefore(window.endNanos(), this::onDropped);
         }
     }
 

@@ -27,6 +27,13 @@ final class IntervalStats {
         }
     }
 
+    /** Records the whole window in existing statistics. */
+    IntervalStats(MeasurementWindow window, OperationStats stats) {
+        this.window = window;
+        this.intervalNanos = window.endNanos() - window.startNanos();
+        intervals.add(stats);
+    }
+
     /** Returns statistics with one interval that spans the window. */
     static IntervalStats singleInterval(MeasurementWindow window, boolean absentIsFailure) {
         return new IntervalStats(window, window.endNanos() - window.startNanos(), absentIsFailure);

@@ -5,6 +5,7 @@ import coterie.benchmarks.load.workload.ClientContexts;
 import coterie.benchmarks.load.workload.PreloadWorkload;
 import coterie.benchmarks.load.workload.RateProfile;
 import coterie.benchmarks.load.workload.Variant;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,6 +103,10 @@ public final class LoadBenchmark {
     public List<OperationStats> runProfile(Trial trial, RateProfile profile, Duration interval)
             throws InterruptedException {
         return loadRun(trial).runProfile(profile, interval);
+    }
+
+    public StandingLoad standingLoad(Trial trial) throws IOException {
+        return loadRun(trial).standingLoad();
     }
 
     private LoadRun loadRun(Trial trial) {

@@ -10,6 +10,7 @@ import coterie.benchmarks.load.workload.PreloadWorkload;
 import coterie.benchmarks.load.workload.RateProfile;
 import coterie.benchmarks.load.workload.Variant;
 import coterie.benchmarks.load.workload.Workload;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -174,6 +175,24 @@ final class LoadRun {
             ArrivalSchedule arrivals,
             MeasurementWindow window,
             IntervalStats intervalStats) {
+        return new ClientLoop(
+                newClients(workloads, thread),
+                arrivals,
+                window,
+                plan.timeout().toNanos(),
+                intervalStats);
+    }
+
+    /** The plan must have one thread. */
+    StandingLoad standingLoad() throws IOException {
+        return new StandingLoad(
+                new LoadBenchmark.Trial(variant, servers, contexts),
+                newClients(mixedWorkloads(Long.MAX_VALUE), 0),
+                start -> arrivals(start, 0),
+                plan.timeout());
+    }
+
+    private List<LoadClient> newClients(IntFunction<Workload> workloads, int thread) {
         PayloadGenerator values = new PayloadGenerator(plan.valueBytes(), random.split());
         LoadClient.Targets targets =
                 new LoadClient.Targets(
@@ -192,7 +211,7 @@ final class LoadRun {
             clients.add(
                     new LoadClient(workload, targets, client, plan.valueBytes(), random.split()));
         }
-        return new ClientLoop(clients, arrivals, window, plan.timeout().toNanos(), intervalStats);
+        return clients;
     }
 
     private CpuUsage run(

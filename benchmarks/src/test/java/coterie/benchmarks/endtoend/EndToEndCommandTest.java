@@ -66,14 +66,17 @@ class EndToEndCommandTest {
     @Test
     void baselineOptionComparesTwoBuilds() {
         String launcher = String.join(",", ClassPathLauncher.command());
-        int status = command.run("--launcher=" + launcher, "--baseline=" + launcher, "--tiny");
+        int status =
+                command.run(
+                        "--launcher=" + launcher,
+                        "--baseline=" + launcher,
+                        "--tiny",
+                        "--loads=mixed,strong,light");
 
         assertThat(status).as(command.err()).isZero();
         assertThat(command.out())
-                .contains(
-                        "| uncached strong writes | ",
-                        "| 10 % of the peak, baseline | ",
-                        "paired rounds, writes ÷ writes, baseline");
+                .contains("| strong | ", "| light, baseline | 500 | ")
+                .containsPattern("mixed ÷ baseline: CPU time \\d\\.\\d+ ± \\d");
     }
 
     @Tag("long")
