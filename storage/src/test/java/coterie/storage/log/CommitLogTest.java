@@ -1,6 +1,7 @@
 package coterie.storage.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import coterie.storage.lmdb.LogDirectory;
 import java.io.IOException;
@@ -46,6 +47,36 @@ final class CommitLogTest {
 
     private LogTail tail(long runId, long after) throws IOException {
         return CommitLog.open(LogDirectory.of(directory)).tail(runId, after);
+    }
+
+    /**
+     * Small entries bypass the page cache if the file system allows it, and large ones never do.
+     */
+    @Test
+    void smallAndLargeEntriesAlternateOnADiskAndInMemory() throws IOException {
+        Path memory = Path.of("/dev/shm");
+        assumeThat(memory).isDirectory();
+        Path onTmpfs = Files.createTempDirectory(memory, "coterie");
+        try {
+            for (Path place : List.of(directory, onTmpfs)) {
+                try (CommitLog log = CommitLog.open(LogDirectory.of(place))) {
+                    log.beginRun(RUN_ID);
+                    for (int number = 1; number <= 20; number++) {
+                        append(log, number, new byte[number % 2 == 0 ? 300_000 + number : number]);
+                    }
+                }
+                try (CommitLog log = CommitLog.open(LogDirectory.of(place))) {
+                    assertThat(log.tail(RUN_ID, 0).locations()).hasSize(20);
+                }
+            }
+        } finally {
+            try (Stream<Path> files = Files.list(onTmpfs)) {
+                for (Path file : files.toList()) {
+                    Files.delete(file);
+                }
+            }
+            Files.delete(onTmpfs);
+        }
     }
 
     private Path file(int segment) {

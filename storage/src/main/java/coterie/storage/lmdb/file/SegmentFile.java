@@ -8,29 +8,70 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A commit log segment stored in its own file: {@code log-0}, {@code log-1} and so on. */
+/**
+ * A commit log segment stored in its own file: {@code log-0}, {@code log-1} and so on.
+ *
+ * <p>Only a restart reads the log, so entries bypass the page cache where the file system allows
+ * it. That saves the kernel a copy, and the search for dirty pages at each sync.
+ */
 public final class SegmentFile implements Segment {
 
     private static final String PREFIX = "log-";
     public static final long DEFAULT_SEGMENT_BYTES = 4L << 20;
     private static final int CHUNK_BYTES = 1 << 20;
 
+    /** Larger entries use the page cache, which sends their chunks to the disk at the same time. */
+    private static final int MAX_DIRECT_BYTES = 256 << 10;
+
+    private static final ThreadLocal<ByteBuffer> ALIGNED =
+            ThreadLocal.withInitial(() -> alignedBuffer(MAX_DIRECT_BYTES));
+
     private final Path file;
     private final int index;
     private final FileChannel channel;
+    private final FileChannel direct;
     private final long bytes;
 
     private SegmentFile(Path file, FileChannel channel, long bytes) {
         this.file = file;
         this.index = Integer.parseInt(file.getFileName().toString().substring(PREFIX.length()));
         this.channel = channel;
+        this.direct = openDirect(file, channel);
         this.bytes = bytes;
+    }
+
+    private static FileChannel openDirect(Path file, FileChannel fallback) {
+        try {
+            // Naming this class causes a compiler warning that cannot be suppressed.
+            Object option =
+                    Class.forName("com.sun.nio.file.ExtendedOpenOption")
+                            .getField("DIRECT")
+                            .get(null);
+            FileChannel opened =
+                    FileChannel.open(file, StandardOpenOption.WRITE, (OpenOption) option);
+            try {
+                // The JDK checks the alignment of even an empty write. ZFS has larger blocks than
+                // pages.
+                int _ = opened.write(ALIGNED.get().limit(0), PAGE_BYTES);
+                return opened;
+            } catch (IOException e) {
+                opened.close();
+                throw e;
+            }
+        } catch (IOException | UnsupportedOperationException | ReflectiveOperationException _) {
+            return fallback;
+        }
+    }
+
+    private static ByteBuffer alignedBuffer(int bytes) {
+        return ByteBuffer.allocateDirect(bytes + PAGE_BYTES - 1).alignedSlice(PAGE_BYTES);
     }
 
     /** The segments in a shard's directory. */
@@ -114,18 +155,18 @@ public final class SegmentFile implements Segment {
                         StandardOpenOption.CREATE_NEW,
                         StandardOpenOption.READ,
                         StandardOpenOption.WRITE);
+        SegmentFile segment = new SegmentFile(file, channel, bytes);
         try {
-            ByteBuffer zeros = ByteBuffer.allocateDirect((int) Math.min(bytes, CHUNK_BYTES));
+            ByteBuffer zeros = alignedBuffer(CHUNK_BYTES);
             for (long offset = 0; offset < bytes; ) {
-                int length = (int) Math.min(bytes - offset, zeros.capacity());
-                offset += channel.write(zeros.clear().limit(length), offset);
+                int length = (int) Math.min(bytes - offset, CHUNK_BYTES);
+                offset += segment.direct.write(zeros.clear().limit(length), offset);
             }
             channel.force(true);
             DurableFile.syncDirectory(dir);
-            return new SegmentFile(file, channel, bytes);
+            return segment;
         } catch (IOException e) {
-            channel.close();
-            Files.deleteIfExists(file);
+            segment.delete();
             throw e;
         }
     }
@@ -133,12 +174,15 @@ public final class SegmentFile implements Segment {
     /** Writes in chunks, because the JDK caches a direct buffer as large as the largest write. */
     @Override
     public void write(byte[] entry, int length, long offset) throws IOException {
-        for (int writtenBytes = 0; writtenBytes < length; ) {
-            int chunkBytes = Math.min(length - writtenBytes, CHUNK_BYTES);
-            writtenBytes +=
-                    channel.write(
-                            ByteBuffer.wrap(entry, writtenBytes, chunkBytes),
-                            offset + writtenBytes);
+        for (int written = 0; written < length; ) {
+            int chunkBytes = Math.min(length - written, CHUNK_BYTES);
+            written +=
+                    length <= MAX_DIRECT_BYTES
+                            ? direct.write(
+                                    ALIGNED.get().clear().put(entry, written, chunkBytes).flip(),
+                                    offset + written)
+                            : channel.write(
+                                    ByteBuffer.wrap(entry, written, chunkBytes), offset + written);
         }
         sync();
     }
@@ -172,6 +216,8 @@ public final class SegmentFile implements Segment {
 
     @Override
     public void close() throws IOException {
-        channel.close();
+        try (channel) {
+            direct.close();
+        }
     }
 }
