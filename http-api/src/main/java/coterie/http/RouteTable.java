@@ -1,7 +1,7 @@
 package coterie.http;
 
-import static coterie.http.edge.RouterBuilder.MethodBinding.on;
-import static coterie.http.edge.RouterBuilder.MethodBinding.onGetOrHead;
+import static coterie.http.edge.Router.MethodBinding.on;
+import static coterie.http.edge.Router.MethodBinding.onGetOrHead;
 import static coterie.http.protocol.ApiOperation.ADMIN;
 import static coterie.http.protocol.ApiOperation.BACKUP;
 import static coterie.http.protocol.ApiOperation.BUCKET_GET;
@@ -46,7 +46,7 @@ import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.ReadinessGate;
-import coterie.http.edge.RouterBuilder;
+import coterie.http.edge.Router;
 import coterie.http.keys.BatchRoute;
 import coterie.http.keys.ChangesRoute;
 import coterie.http.keys.KeyOperations;
@@ -84,7 +84,7 @@ final class RouteTable {
     private final HttpApi.Dependencies dependencies;
     private final RequestMeter meter;
     private final UsageMeter usage;
-    private final RouterBuilder routes;
+    private final Router routes;
     private final AdmissionControl admission;
     private final ListRoute listRoute;
     private final KeyOperations operations;
@@ -343,7 +343,7 @@ final class RouteTable {
                 on(POST, ADMIN, whenReady(withoutQueryParameters(repair::startScrub))));
         routes.at("/metrics", onGetOrHead(STATUS, withoutQueryParameters(node::metrics)));
         routes.at("/health/live", onGetOrHead(OTHER, withoutQueryParameters(node::live)));
-        RouterBuilder.Endpoint ready =
+        Router.Endpoint ready =
                 (exchange, target) -> node.ready(exchange, target, routing::describeNode);
         routes.at("/health/ready", onGetOrHead(OTHER, routing.inSameCluster(ready)));
 
@@ -427,14 +427,14 @@ final class RouteTable {
     }
 
     /** Like {@link #whenReady}, but also while a migration waits for members or a ring change. */
-    private RouterBuilder.Endpoint forMembership(RouterBuilder.Endpoint endpoint) {
+    private Router.Endpoint forMembership(Router.Endpoint endpoint) {
         return routing.inSameCluster((exchange, target) -> {
             dependencies.gate().requireOpenForMembership(exchange);
             endpoint.serve(exchange, target);
         });
     }
 
-    private RouterBuilder.Endpoint whenReady(RouterBuilder.Endpoint endpoint) {
+    private Router.Endpoint whenReady(Router.Endpoint endpoint) {
         ReadinessGate gate = dependencies.gate();
         return routing.inSameCluster((exchange, target) -> {
             gate.requireOpen(exchange);
@@ -443,7 +443,7 @@ final class RouteTable {
     }
 
     /** Wraps an endpoint that accepts no query parameters. */
-    private static RouterBuilder.Endpoint withoutQueryParameters(Consumer<HttpExchange> endpoint) {
+    private static Router.Endpoint withoutQueryParameters(Consumer<HttpExchange> endpoint) {
         return (exchange, target) -> {
             target.parseAllowedParameters(Set.of());
             endpoint.accept(exchange);

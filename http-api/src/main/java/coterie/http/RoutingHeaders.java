@@ -4,7 +4,7 @@ import coterie.cluster.membership.ClusterView;
 import coterie.http.edge.ClusterHeader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
-import coterie.http.edge.RouterBuilder;
+import coterie.http.edge.Router;
 import coterie.http.protocol.Json;
 import coterie.http.protocol.Problem;
 import coterie.http.protocol.RequestRejectedException;
@@ -17,7 +17,7 @@ record RoutingHeaders(ClusterView cluster, ClusterId bootstrapId) {
      * Rejects a request that names another cluster, whose member may have had this node's address.
      * The status makes the client try another node.
      */
-    RouterBuilder.Endpoint inSameCluster(RouterBuilder.Endpoint endpoint) {
+    Router.Endpoint inSameCluster(Router.Endpoint endpoint) {
         return (exchange, target) -> {
             String expected = HeaderValues.singleValue(exchange.headers(), ClusterHeader.NAME);
             if (expected != null && !isOwnId(expected)) {

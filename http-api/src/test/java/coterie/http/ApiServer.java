@@ -16,6 +16,7 @@ import coterie.http.edge.ClientLimits;
 import coterie.http.edge.HostCheck;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
+import coterie.http.edge.Router.Route;
 import coterie.http.edge.RpcApi;
 import coterie.http.edge.TrustedProxies;
 import coterie.ring.ClusterId;
@@ -40,7 +41,6 @@ import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.net.impl.ConnectionBase;
-import io.vertx.ext.web.Route;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
@@ -196,7 +196,7 @@ public final class ApiServer implements AutoCloseable {
     }
 
     public List<Route> routes() {
-        return edge.routes().router().getRoutes();
+        return edge.routes().all();
     }
 
     /** The heap bytes that the event loops have allocated, as a measure of their work. */

@@ -8,13 +8,12 @@ import coterie.cluster.metadata.ClusterMetadata;
 import coterie.http.admin.BucketRoutes;
 import coterie.http.admin.MemberRoutes;
 import coterie.http.edge.HttpEdge;
-import coterie.http.edge.RouterBuilder;
+import coterie.http.edge.Router.Route;
 import coterie.http.keys.body.ContextTokens;
 import coterie.http.protocol.ProblemCode;
 import coterie.manual.ManualPage;
 import coterie.ring.Key;
 import io.vertx.core.http.HttpMethod;
-import io.vertx.ext.web.Route;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,8 +56,8 @@ class HttpApiPageTest {
     private static Set<String> routes() {
         Set<String> routes = new TreeSet<>();
         for (Route route : api.routes()) {
-            for (HttpMethod method : RouterBuilder.methodsOf(route)) {
-                routes.add(method + " " + route.getName());
+            for (HttpMethod method : route.methods()) {
+                routes.add(method + " " + route.path().template());
             }
         }
         return routes;

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.transport.PeerSettings;
-import coterie.http.edge.RouterBuilder;
 import coterie.storage.update.Change;
 import java.util.HashMap;
 import java.util.List;
@@ -98,8 +97,8 @@ class InputLimitsTest {
         List<String> routes =
                 api.routes().stream()
                         .flatMap(route ->
-                                RouterBuilder.methodsOf(route).stream()
-                                        .map(method -> method + " " + route.getName()))
+                                route.methods().stream()
+                                        .map(method -> method + " " + route.path().template()))
                         .filter(route -> !route.matches("(GET|HEAD) .*"))
                         .toList();
         assertThat(routes).containsAll(LIMITS.keySet());

@@ -79,7 +79,7 @@ public final class HttpEdge {
     private final ClientQuotas clientQuotas;
     private final Vertx vertx;
     private final Duration idleTimeout;
-    private final RouterBuilder routes;
+    private final Router routes;
     private @Nullable RpcApi rpc;
 
     /**
@@ -116,7 +116,7 @@ public final class HttpEdge {
                         limits.trustedProxies(),
                         new Authentication(vertx, cluster, access.rootTokens(), meters),
                         new UnknownHeaders(headers));
-        this.routes = new RouterBuilder(vertx, sinks, filter);
+        this.routes = new Router(sinks, filter);
     }
 
     /**
@@ -187,8 +187,8 @@ public final class HttpEdge {
         return meter.unsentResponses();
     }
 
-    /** The builder to which an API adds its paths, before any server is bound. */
-    public RouterBuilder routes() {
+    /** The router to which an API adds its paths, before any server is bound. */
+    public Router routes() {
         return routes;
     }
 
@@ -217,21 +217,20 @@ public final class HttpEdge {
         RpcApi api = rpcApiFor(request);
         if (api == null) {
             replaceIpv6Host(request.headers());
-            routes.router().handle(request);
+            routes.handle(request);
         } else {
             handle(request, api);
         }
     }
 
-    /** Bypasses the router, which would first try the pattern of every other path. */
     private void handle(HttpServerRequest request, RpcApi api) {
         String host = request.getHeader(HttpHeaders.HOST);
         replaceIpv6Host(request.headers());
-        RouterBuilder.Endpoint endpoint =
+        Router.Endpoint endpoint =
                 (exchange, target) -> {
                     target.parseAllowedParameters(Set.of());
                     if (request.authority() == null) {
-                        RouterBuilder.rejectUnroutable(exchange, target);
+                        Router.rejectHost(exchange, target);
                     } else {
                         // HTTP/2 has an authority instead of the header.
                         api.serve(exchange, host == null ? request.authority().toString() : host);

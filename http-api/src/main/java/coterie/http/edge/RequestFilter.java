@@ -38,7 +38,7 @@ public final class RequestFilter {
         return authentication;
     }
 
-    void receive(HttpExchange exchange, RouterBuilder.Endpoint endpoint) {
+    void receive(HttpExchange exchange, Router.Endpoint endpoint) {
         HttpServerResponse response = exchange.request().response();
         if (!exchange.framing().isMultiplexed()
                 && !exchange.isDone()
@@ -92,7 +92,7 @@ public final class RequestFilter {
     }
 
     private void serveIfAllowed(
-            HttpExchange exchange, RequestTarget target, RouterBuilder.Endpoint endpoint) {
+            HttpExchange exchange, RequestTarget target, Router.Endpoint endpoint) {
         authentication.identify(
                 exchange,
                 caller -> {
@@ -108,7 +108,7 @@ public final class RequestFilter {
      * accumulate in memory. Closes the connection if the response quota is already exceeded, which
      * acquiring 0 bytes checks.
      */
-    private void pauseUntilWritable(HttpExchange exchange, RouterBuilder.Endpoint endpoint) {
+    private void pauseUntilWritable(HttpExchange exchange, Router.Endpoint endpoint) {
         HttpServerResponse response = exchange.request().response();
         exchange.request().pause();
         response.closeHandler(_ -> exchange.abandon());

@@ -11,10 +11,10 @@ import coterie.cluster.metadata.Grant;
 import coterie.cluster.metadata.MetadataCodec;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
+import coterie.http.edge.Router.Route;
 import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import io.vertx.core.http.HttpMethod;
-import io.vertx.ext.web.Route;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,8 +61,8 @@ class AccessTest {
         String reader = createToken("reader", "read:x", admin);
         String writer = createToken("writer", "write", admin);
         for (Route route : api.routes()) {
-            for (HttpMethod method : RouterBuilder.methodsOf(route)) {
-                String path = route.getName().replaceAll("\\{\\w+}", "x");
+            for (HttpMethod method : route.methods()) {
+                String path = route.path().template().replaceAll("\\{\\w+}", "x");
                 boolean isRead = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
                 boolean isKeyRoute =
                         path.matches("/v1/(kv|siblings|strong|locks|changes)(-json)?/.*");
@@ -97,8 +97,8 @@ class AccessTest {
         String owner = createToken("owner", "admin:x", admin);
         String stranger = createToken("stranger", "read:y", admin);
         for (Route route : api.routes()) {
-            for (HttpMethod method : RouterBuilder.methodsOf(route)) {
-                String path = route.getName().replaceAll("\\{\\w+}", "x");
+            for (HttpMethod method : route.methods()) {
+                String path = route.path().template().replaceAll("\\{\\w+}", "x");
                 Predicate<String> isAllowed =
                         token -> api.request(method.name(), path, token).status() != 403;
                 boolean isOpen = isAllowed.test(stranger);
@@ -107,7 +107,7 @@ class AccessTest {
                         .as("%s %s", method, path)
                         .containsExactly(
                                 isOpen || path.startsWith("/v1/node/backup"),
-                                isOpen || route.getName().matches(".*\\{(bucket|name)}.*"));
+                                isOpen || route.path().template().matches(".*\\{(bucket|name)}.*"));
             }
         }
     }

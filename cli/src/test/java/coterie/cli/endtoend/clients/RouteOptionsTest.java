@@ -12,7 +12,6 @@ import coterie.cli.endtoend.clients.PlainHttp.Reply;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.cli.testkit.TestTables;
 import coterie.http.ApiServer;
-import coterie.http.edge.RouterBuilder;
 import coterie.ring.await.Await;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,8 +98,8 @@ class RouteOptionsTest {
             routes =
                     api.routes().stream()
                             .flatMap(route ->
-                                    RouterBuilder.methodsOf(route).stream()
-                                            .map(method -> method + " " + route.getName()))
+                                    route.methods().stream()
+                                            .map(method -> method + " " + route.path().template()))
                             .toList();
         }
         send(Message.of("PUT", "/v1/buckets/weak", "{\"n\":2,\"r\":1,\"w\":1,\"changes\":\"1h\"}"))

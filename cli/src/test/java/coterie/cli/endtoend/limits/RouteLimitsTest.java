@@ -8,7 +8,6 @@ import coterie.cli.endtoend.limits.Crowd.Response;
 import coterie.cli.endtoend.limits.LargestRequests.Case;
 import coterie.cli.testkit.PartitionableCluster;
 import coterie.http.ApiServer;
-import coterie.http.edge.RouterBuilder;
 import coterie.storage.memory.HeapCost;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,8 +44,8 @@ class RouteLimitsTest {
         try (ApiServer api = new ApiServer(1)) {
             return api.routes().stream()
                     .flatMap(route ->
-                            RouterBuilder.methodsOf(route).stream()
-                                    .map(method -> method + " " + route.getName()))
+                            route.methods().stream()
+                                    .map(method -> method + " " + route.path().template()))
                     .toList();
         }
     }

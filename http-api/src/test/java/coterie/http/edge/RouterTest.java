@@ -9,7 +9,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Which requests reach which endpoint. Paths are matched without normalization. */
-class RouterBuilderTest {
+class RouterTest {
 
     @AutoClose private final ApiServer api = new ApiServer(3);
 
