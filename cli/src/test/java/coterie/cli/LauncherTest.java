@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -127,6 +128,24 @@ class LauncherTest {
                 .containsPattern(" MaxHeapSize += " + (heapMib << 20) + " ")
                 .containsPattern(" UseCompressedOops += true")
                 .containsPattern(" G1HeapRegionSize += " + HeapCost.REGION_BYTES + " ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"512m, '', false", "512m, -Xmx256m, false", "2g, '', true", "8g, -Xmx4g, true"})
+    void onlyANodeWithSpareMemoryUsesHugePages(String memory, String heap, boolean isUsed)
+            throws Exception {
+        Path setting = Path.of("/sys/kernel/mm/transparent_hugepage/enabled");
+        assumeThat(Files.exists(setting) && !Files.readString(setting).contains("[never]"))
+                .isTrue();
+        CliResult result =
+                shell(
+                        SCRIPT,
+                        environmentWith(
+                                "-XX:MaxRAM=%s %s -XX:+PrintFlagsFinal -version"
+                                        .formatted(memory, heap)),
+                        "exec \"$0\" serve --help");
+
+        assertThat(result.out()).containsPattern(" UseTransparentHugePages += " + isUsed);
     }
 
     @ParameterizedTest
