@@ -11,6 +11,7 @@ import coterie.cluster.api.RangeRequest;
 import coterie.cluster.api.ReadOutcome;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.membership.ClusterView;
+import coterie.replication.quorum.Coordinator;
 import coterie.replication.repair.LossAcceptance;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -21,8 +22,7 @@ record OrdinaryKeyRouter(ClusterView cluster, Shards shards) implements KeyValue
 
     @Override
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
-        Shard shard = shards.of(request.key());
-        shard.post(() -> shard.coordinator().get(request, listener));
+        shards.of(request.key()).postGet(new Coordinator.Get(request, listener));
     }
 
     @Override

@@ -44,6 +44,8 @@ import coterie.replication.replica.Replica;
 import coterie.replication.transfer.Transfers;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.BatchingMailbox;
+import coterie.storage.ShardMap;
 import coterie.storage.scan.ShardTable;
 import java.util.List;
 import java.util.function.Consumer;
@@ -62,6 +64,7 @@ public final class Shard {
     private final Replica replica;
     private final ReadChecker readChecker;
     private final Coordinator coordinator;
+    private final BatchingMailbox<Coordinator.Get> gets;
     private final StrongShard strongShard;
     private final EpochFilter epochFilter;
     private final HintDelivery hintDelivery;
@@ -99,9 +102,10 @@ public final class Shard {
         this.shardCount = shardCount;
         this.corruptRecords = new CorruptRecords(context, droppedHintRepair);
         PrunedContextEntries prunedEntries = new PrunedContextEntries();
-        this.replica = new Replica(context, corruptRecords);
+        this.replica = new Replica(context, corruptRecords, new ShardMap(shardCount));
         this.readChecker = new ReadChecker(context, replica);
         this.coordinator = new Coordinator(context, replica, prunedEntries, readChecker);
+        this.gets = new BatchingMailbox<>(dependencies.mailbox(), coordinator::getAll);
         this.strongShard = new StrongShard(context, partitions);
         this.epochFilter = new EpochFilter(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
@@ -299,6 +303,11 @@ public final class Shard {
 
     public void onDisconnected(NodeId peer) {
         context.onDisconnected(peer);
+    }
+
+    /** Thread-safe. */
+    void postGet(Coordinator.Get get) {
+        gets.post(get);
     }
 
     /** Runs the task on this shard's mailbox. */

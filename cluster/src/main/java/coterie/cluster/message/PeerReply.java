@@ -9,6 +9,7 @@ import coterie.cluster.register.Ballot;
 import coterie.cluster.register.RegisterCodec;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.storage.ShardMap;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
@@ -54,6 +55,7 @@ public sealed interface PeerReply extends Message
      * @param isLost whether the record has no write, and corruption may be the reason
      * @param isUndecided whether the record is empty, and only another replica can tell whether
      *     corruption is the reason
+     * @param others the response to {@link PeerRequest.Read#others}, or null if there were none
      */
     record ReadReply(
             long id,
@@ -62,17 +64,47 @@ public sealed interface PeerReply extends Message
             boolean verified,
             boolean matchesDigest,
             boolean isLost,
-            boolean isUndecided)
+            boolean isUndecided,
+            @Nullable Others others)
             implements PeerReply {
 
         private static final int VERIFIED = 1;
         private static final int MATCHES_DIGEST = 2;
         private static final int LOST = 4;
         private static final int UNDECIDED = 8;
+        private static final int WITH_OTHERS = 16;
+
+        /**
+         * @param shards the replica's shards, by which the sender can group its keys
+         * @param replies for the first of the other keys, in their order. The rest is not answered
+         */
+        public record Others(ShardMap shards, List<ReadReply> replies) {}
+
+        /** Creates the reply for one key. */
+        public ReadReply(
+                long id,
+                Epoch epoch,
+                ReplicatedRecord record,
+                boolean verified,
+                boolean matchesDigest,
+                boolean isLost,
+                boolean isUndecided) {
+            this(id, epoch, record, verified, matchesDigest, isLost, isUndecided, null);
+        }
 
         /** Creates a reply that includes the record. */
         public ReadReply(long id, Epoch epoch, ReplicatedRecord record, boolean verified) {
             this(id, epoch, record, verified, false, false, false);
+        }
+
+        public ReadReply with(Others answered) {
+            return new ReadReply(
+                    id, epoch, record, verified, matchesDigest, isLost, isUndecided, answered);
+        }
+
+        /** Whether the replica vouches for its record, or for the absence of one. */
+        public boolean isConclusive() {
+            return verified && !isLost && !isUndecided;
         }
 
         /** Returns a copy without the record, for a requester that already has it. */
@@ -93,13 +125,36 @@ public sealed interface PeerReply extends Message
                     (verified ? VERIFIED : 0)
                             | (matchesDigest ? MATCHES_DIGEST : 0)
                             | (isLost ? LOST : 0)
-                            | (isUndecided ? UNDECIDED : 0));
+                            | (isUndecided ? UNDECIDED : 0)
+                            | (others != null ? WITH_OTHERS : 0));
             out.u8(record.replicaCount());
             VersionCodec.encode(out, record.siblings());
+            if (others != null) {
+                out.u8(others.shards().shards() - 1);
+                out.varint(others.replies().size());
+                others.replies().forEach(reply -> reply.encode(out));
+            }
         }
 
         static ReadReply decode(long id, Epoch epoch, Input in) throws MalformedException {
             int flags = in.u8();
+            ReadReply first = decodeOne(id, epoch, flags, in);
+            if ((flags & WITH_OTHERS) == 0) {
+                return first;
+            }
+            ShardMap shards = new ShardMap(in.u8() + 1);
+            int count =
+                    MessageFields.requireAtMost(
+                            PeerRequest.Read.MAX_OTHERS, in.count(1), "other keys");
+            List<ReadReply> replies = new ArrayList<>(count);
+            while (replies.size() < count) {
+                replies.add(decodeOne(id, epoch, in.u8(), in));
+            }
+            return first.with(new Others(shards, replies));
+        }
+
+        private static ReadReply decodeOne(long id, Epoch epoch, int flags, Input in)
+                throws MalformedException {
             int replicaCount =
                     MessageFields.requireAtMost(
                             StoredRecord.MAX_REPLICA_COUNT, in.u8(), "replicas");

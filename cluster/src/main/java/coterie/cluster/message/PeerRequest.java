@@ -84,6 +84,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
      * @param knownDigest the digest of a record that the sender already has, so that the reply can
      *     omit it; or null
      * @param selection the only siblings that the reply needs, or null for all
+     * @param others further keys, which the receiver may answer in the same reply
      */
     record Read(
             long id,
@@ -93,14 +94,33 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             int r,
             boolean withHints,
             @Nullable VersionDigest knownDigest,
-            @Nullable EntrySelection selection)
+            @Nullable EntrySelection selection,
+            List<OtherKey> others)
             implements PeerRequest<PeerReply.ReadReply> {
+
+        public static final int MAX_OTHERS = 127;
 
         private static final int WITH_HINTS = 1;
         private static final int WITH_KNOWN_DIGEST = 2;
         private static final int ONLY_MARKERS = 4;
         private static final int WITH_REGISTERS = 8;
         private static final int WITH_RECEIPT = 16;
+        private static final int WITH_OTHERS = 32;
+
+        public record OtherKey(Key key, @Nullable VersionDigest knownDigest) {}
+
+        /** Creates a read of one key. */
+        public Read(
+                long id,
+                Epoch epoch,
+                Key key,
+                int n,
+                int r,
+                boolean withHints,
+                @Nullable VersionDigest knownDigest,
+                @Nullable EntrySelection selection) {
+            this(id, epoch, key, n, r, withHints, knownDigest, selection, List.of());
+        }
 
         /** Creates a read whose reply always includes the record. */
         public Read(long id, Epoch epoch, Key key, int n, int r, boolean withHints) {
@@ -148,7 +168,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                             | (knownDigest != null ? WITH_KNOWN_DIGEST : 0)
                             | (selection != null ? ONLY_MARKERS : 0)
                             | (hashes.isEmpty() ? 0 : WITH_REGISTERS)
-                            | (receipt != null ? WITH_RECEIPT : 0));
+                            | (receipt != null ? WITH_RECEIPT : 0)
+                            | (others.isEmpty() ? 0 : WITH_OTHERS));
             if (knownDigest != null) {
                 MessageFields.putDigest(out, knownDigest);
             }
@@ -160,6 +181,32 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                 out.u64(receipt.idHash());
                 out.u32(receipt.digest());
             }
+            if (!others.isEmpty()) {
+                out.varint(others.size());
+                others.forEach(other -> encode(out, other));
+            }
+        }
+
+        private static void encode(Output out, OtherKey other) {
+            MessageFields.putKey(out, other.key());
+            out.u8(other.knownDigest() == null ? 0 : WITH_KNOWN_DIGEST);
+            if (other.knownDigest() != null) {
+                MessageFields.putDigest(out, other.knownDigest());
+            }
+        }
+
+        private static @Nullable VersionDigest decodeDigest(Input in, int flags)
+                throws MalformedException {
+            return (flags & WITH_KNOWN_DIGEST) != 0 ? MessageFields.readDigest(in) : null;
+        }
+
+        private static List<OtherKey> decodeOthers(Input in) throws MalformedException {
+            int count = MessageFields.requireAtMost(MAX_OTHERS, in.count(1), "other keys");
+            List<OtherKey> others = new ArrayList<>(count);
+            while (others.size() < count) {
+                others.add(new OtherKey(MessageFields.readKey(in), decodeDigest(in, in.u8())));
+            }
+            return others;
         }
 
         private static EntrySelection decodeSelection(Input in, int flags)
@@ -185,8 +232,9 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
                     n,
                     r,
                     (flags & WITH_HINTS) != 0,
-                    (flags & WITH_KNOWN_DIGEST) != 0 ? MessageFields.readDigest(in) : null,
-                    (flags & ONLY_MARKERS) != 0 ? decodeSelection(in, flags) : null);
+                    decodeDigest(in, flags),
+                    (flags & ONLY_MARKERS) != 0 ? decodeSelection(in, flags) : null,
+                    (flags & WITH_OTHERS) != 0 ? decodeOthers(in) : List.of());
         }
     }
 

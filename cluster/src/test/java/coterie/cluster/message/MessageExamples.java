@@ -30,6 +30,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Target;
 import coterie.ring.property.Gen;
+import coterie.storage.ShardMap;
 import coterie.storage.map.SeenCounters;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.row.ReplicatedRecord;
@@ -203,7 +204,13 @@ final class MessageExamples {
                         random.nextBoolean()
                                 ? null
                                 : new VersionDigest(random.nextLong(), random.nextLong()),
-                        random.nextBoolean() ? null : selection(replicaCount));
+                        random.nextBoolean() ? null : selection(replicaCount),
+                        id % 2 == 0
+                                ? List.of()
+                                : List.of(
+                                        new PeerRequest.Read.OtherKey(key, null),
+                                        new PeerRequest.Read.OtherKey(
+                                                key, new VersionDigest(id, 1))));
             }
             case 1 ->
                     new WriteRequest.Replicate(
@@ -304,7 +311,19 @@ final class MessageExamples {
                             random.nextBoolean(),
                             random.nextBoolean(),
                             random.nextBoolean(),
-                            false);
+                            false,
+                            id % 2 == 0
+                                    ? null
+                                    : new PeerReply.ReadReply.Others(
+                                            new ShardMap(ShardMap.MAX_SHARDS),
+                                            List.of(
+                                                    new PeerReply.ReadReply(
+                                                                    id,
+                                                                    epoch,
+                                                                    new ReplicatedRecord(
+                                                                            Siblings.NONE, 0),
+                                                                    true)
+                                                            .asDigestMatch())));
             case 1 ->
                     new PeerReply.Stored(
                             id, epoch, id % 2 == 0 ? null : new PositionReport(epoch, id, 8, 9));

@@ -9,10 +9,12 @@ import coterie.http.usage.RejectedUse;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.Use;
 import coterie.ring.Key;
+import coterie.storage.BatchingMailbox;
 import coterie.storage.memory.Quota;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.function.Consumer;
@@ -110,6 +112,7 @@ public final class Subrequests<R extends Subrequests.Result> {
     private final Queue<Slot> window = new ArrayDeque<>();
     private final Queue<Slot> startable = new ArrayDeque<>();
     private final Map<Key, Slot> lastSlotByKey = new HashMap<>();
+    private final BatchingMailbox<Runnable> completions;
     private int runningCount;
     private int outstandingPuts;
     private boolean hasEnded;
@@ -133,6 +136,7 @@ public final class Subrequests<R extends Subrequests.Result> {
         this.sink = sink;
         this.requestQuota = exchange.sender().quotas().requests();
         this.responseQuota = exchange.sender().quotas().bytesOut();
+        this.completions = new BatchingMailbox<>(exchange::runOnEventLoop, this::completeAndResume);
     }
 
     /** Delivers the completed results and starts further requests, as far as the limits allow. */
@@ -241,7 +245,15 @@ public final class Subrequests<R extends Subrequests.Result> {
         if (!isLarge) {
             responseQuota.forceAcquire(result.bytes());
         }
-        exchange.runOnEventLoop(() -> onCompleted(slot, finalResult));
+        completions.post(() -> onCompleted(slot, finalResult));
+    }
+
+    /**
+     * Resumes only once, so that the next requests start together, and can share their messages.
+     */
+    private void completeAndResume(List<Runnable> completed) {
+        completed.forEach(exchange::runGuarded);
+        resume();
     }
 
     private void onCompleted(Slot slot, R result) {
@@ -276,7 +288,6 @@ public final class Subrequests<R extends Subrequests.Result> {
         if (problem != null) {
             meter.recordRejection(problem.code());
         }
-        resume();
     }
 
     private void release(@Nullable R result) {

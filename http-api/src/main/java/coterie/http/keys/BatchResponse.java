@@ -30,22 +30,38 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
      */
     private static final long FLUSH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    private static final byte[] NOTHING = {};
+
     private final HttpExchange exchange;
     private final Runnable onReady;
     private final boolean isNdjson;
     private final StreamedResponse response;
     private final Runnable onEnd;
-    private ByteArrayOutputStream part = new ByteArrayOutputStream();
+    private final Part part = new Part();
+    private final JsonGenerator json;
     private long partStartNanos = System.nanoTime();
     private boolean isFirstResult = true;
 
     /** The bytes rendered on the event loop since a worker last interrupted the sequence. */
     private long inlineBytes;
 
-    /** While this is set, a worker owns {@link #part}. */
+    /** While this is set, a worker owns {@link #part} and {@link #json}. */
     private boolean isRendering;
 
     private boolean isEndPending;
+
+    /** The bytes that have not been sent yet. */
+    private static final class Part extends ByteArrayOutputStream {
+        byte[] take() {
+            byte[] bytes = toByteArray();
+            reset();
+            // A buffer that grew for a large value would retain memory that no quota counts.
+            if (buf.length > 2 * FLUSH_THRESHOLD_BYTES) {
+                buf = new byte[2 * FLUSH_THRESHOLD_BYTES];
+            }
+            return bytes;
+        }
+    }
 
     /**
      * @param onReady called when further results may be accepted
@@ -58,6 +74,11 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
                 new StreamedResponse(
                         exchange, isNdjson ? BatchRoute.NDJSON_TYPE : Json.CONTENT_TYPE, onReady);
         this.onEnd = onEnd;
+        try {
+            this.json = Json.FACTORY.createGenerator(part).setRootValueSeparator(null);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     @Override
@@ -99,24 +120,22 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
 
     /** Buffers a result, and returns the bytes that are due to be sent, if any. */
     private byte[] render(KeyResult result) {
-        append(isNdjson ? "" : isFirstResult ? "{\"results\":[" : ",");
-        isFirstResult = false;
-        try (JsonGenerator json = Json.FACTORY.createGenerator(part)) {
+        try {
+            json.writeRaw(isNdjson ? "" : isFirstResult ? "{\"results\":[" : ",");
+            isFirstResult = false;
             write(result, json);
+            json.writeRaw(isNdjson ? "\n" : "");
+            long now = System.nanoTime();
+            if (part.size() < FLUSH_THRESHOLD_BYTES
+                    && now - partStartNanos < FLUSH_INTERVAL_NANOS) {
+                return NOTHING;
+            }
+            partStartNanos = now;
+            json.flush();
+            return part.take();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        append(isNdjson ? "\n" : "");
-        long now = System.nanoTime();
-        if (part.size() >= FLUSH_THRESHOLD_BYTES || now - partStartNanos >= FLUSH_INTERVAL_NANOS) {
-            byte[] due = part.toByteArray();
-            // Uses a new buffer, because one that grew for a large value would retain memory that
-            // no quota counts.
-            part = new ByteArrayOutputStream(FLUSH_THRESHOLD_BYTES);
-            partStartNanos = now;
-            return due;
-        }
-        return new byte[0];
     }
 
     private static void write(KeyResult result, JsonGenerator json) throws IOException {
@@ -155,10 +174,6 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
         json.writeEndObject();
     }
 
-    private void append(String text) {
-        part.writeBytes(text.getBytes(StandardCharsets.US_ASCII));
-    }
-
     @Override
     public void end() {
         if (isRendering) {
@@ -166,7 +181,11 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
             return;
         }
         onEnd.run();
-        append(isNdjson ? "" : "]}");
+        try (json) {
+            json.writeRaw(isNdjson ? "" : "]}");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         response.end(part.toByteArray());
     }
 }

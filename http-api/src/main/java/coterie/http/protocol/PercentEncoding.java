@@ -17,6 +17,8 @@ public final class PercentEncoding {
 
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
+    private static final char REPLACEMENT_CHARACTER = 0xFFFD;
+
     private PercentEncoding() {}
 
     /**
@@ -73,6 +75,10 @@ public final class PercentEncoding {
 
     /** Encodes for documents: only {@code %} and invalid UTF-8 become {@code %XX}. */
     public static String encode(byte[] bytes) {
+        String plain = new String(bytes, StandardCharsets.UTF_8);
+        if (plain.indexOf('%') < 0 && plain.indexOf(REPLACEMENT_CHARACTER) < 0) {
+            return plain;
+        }
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         ByteBuffer in = ByteBuffer.wrap(bytes);
         CharBuffer out = CharBuffer.allocate(bytes.length);

@@ -16,6 +16,7 @@ import coterie.cluster.environment.Event;
 import coterie.cluster.message.PeerReply;
 import coterie.cluster.message.PeerRequest;
 import coterie.cluster.message.WriteRequest;
+import coterie.cluster.metadata.ClusterVersion;
 import coterie.cluster.shard.ForwardedRequests;
 import coterie.cluster.shard.PeerCall;
 import coterie.cluster.shard.PeerMonitor;
@@ -31,6 +32,7 @@ import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.update.HybridClock;
 import coterie.storage.version.CausalContext;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  * can create a dot. {@link WriteDispatch} chooses that replica.
  */
 public final class Coordinator {
+
+    /** Bounds the search for a read's group, which in a large cluster finds few. */
+    private static final int MAX_COMPARED_READS = 256;
 
     private final ShardContext shard;
     private final Replica replica;
@@ -86,7 +91,29 @@ public final class Coordinator {
         return prunedEntries;
     }
 
+    /** A client's read, and who waits for it. */
+    public record Get(GetRequest request, Consumer<ReadOutcome> listener) {}
+
+    /** Executes reads that have arrived together. Those with the same replicas share a round. */
+    public void getAll(List<Get> gets) {
+        // A node of 0.10 would ignore all keys of a message but the first.
+        boolean mayShare =
+                gets.size() > 1 && shard.rings().metadata().supports(ClusterVersion.V0_11);
+        for (int from = 0; from < gets.size(); from += MAX_COMPARED_READS) {
+            List<ReadGroup> groups = new ArrayList<>();
+            for (Get get : gets.subList(from, Math.min(gets.size(), from + MAX_COMPARED_READS))) {
+                get(get.request(), get.listener(), mayShare ? groups : null);
+            }
+            groups.forEach(ReadGroup::start);
+        }
+    }
+
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
+        get(request, listener, null);
+    }
+
+    private void get(
+            GetRequest request, Consumer<ReadOutcome> listener, @Nullable List<ReadGroup> groups) {
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
         int memberCount = listSize(request.kind(), bucket);
         QuorumSpec quorum =
@@ -111,13 +138,13 @@ public final class Coordinator {
             if (afterResponse != null) {
                 respond = respond.andThen(afterResponse);
             }
-            read(
-                    request,
+            QuorumSpec readQuorum =
                     request.overlapsWrites()
                             ? rules.forReplacingRead(quorum, request.r() != null)
-                            : rules.forRead(quorum),
-                    ReadPurpose.RETURN,
-                    respond);
+                            : rules.forRead(quorum);
+            if (groups == null || !ReadGroup.tryAdd(groups, this, request, readQuorum, respond)) {
+                read(request, readQuorum, ReadPurpose.RETURN, respond);
+            }
         }
     }
 

@@ -24,7 +24,9 @@ import coterie.storage.version.DivergedException;
 import coterie.storage.version.EntrySelection;
 import coterie.storage.version.Siblings;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * Dolev, "Sharing Memory Robustly in Message-Passing Systems", JACM 1995). A strict read with any R
  * also writes back if a joining node has replied. Otherwise stale replicas are repaired after the
  * response.
+ *
+ * <p>Further keys can share the operation as a {@link ReadGroup}.
  */
 public final class ReadOperation extends Operation<ReadOutcome>
         implements PendingCalls.ReplyHandler<PeerReply.ReadReply> {
@@ -60,6 +64,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
     /** The only siblings that the caller needs, or null for all. */
     private @Nullable EntrySelection selection;
 
+    private @Nullable ReadGroup group;
     private int hedges;
     private boolean hasWaitedForContext;
     private WaitScope waitScope = WaitScope.EXPECTED_QUORUMS;
@@ -121,7 +126,36 @@ public final class ReadOperation extends Operation<ReadOutcome>
         return this;
     }
 
+    ReadOperation sharedWith(@Nullable ReadGroup others) {
+        group = others;
+        return this;
+    }
+
+    /** Must be called before the round takes a turn that is particular to this key. */
+    private void disbandGroup() {
+        ReadGroup former = group;
+        group = null;
+        if (former != null) {
+            former.disband();
+        }
+    }
+
+    private void respondToGroup(Function<Siblings, ReadOutcome> outcome) {
+        ReadGroup former = group;
+        group = null;
+        if (former != null) {
+            former.respond(outcome);
+        }
+    }
+
     public void start() {
+        start(Map.of());
+    }
+
+    /**
+     * @param earlier what primaries have replied for this request, in the current ring
+     */
+    void start(Map<NodeId, PeerReply.ReadReply> earlier) {
         if (!membersBehind.isEmpty()
                 && !quorum.isSloppy()
                 && (purpose.needsQuorum() || purpose == ReadPurpose.FIND_ALL)) {
@@ -136,6 +170,10 @@ public final class ReadOperation extends Operation<ReadOutcome>
                 && !reserveOrShed(shard().recordMemory().expectedBytes(request.key()))) {
             return;
         }
+        earlier.forEach((node, reply) -> {
+            round.setState(Target.primary(node), ReplicaState.PENDING);
+            record(node, reply);
+        });
         advance();
         if (hasEnded()) {
             return;
@@ -178,8 +216,14 @@ public final class ReadOperation extends Operation<ReadOutcome>
         }
         tracer().recordRequest(target, "read");
         round.setState(target, ReplicaState.PENDING);
+        if (!target.isPrimary()) {
+            disbandGroup();
+        }
         if (node.equals(shard().self())) {
             replica.read(readRequest(0, target), this::onLocalReply);
+            if (round.stateOf(node) == ReplicaState.PENDING) {
+                disbandGroup(); // this key waits for the disk
+            }
         } else if (!trySend(node, id -> readRequest(id, target), this)) {
             recordState(node, ReplicaState.UNREACHABLE);
         }
@@ -197,7 +241,8 @@ public final class ReadOperation extends Operation<ReadOutcome>
                 round.quorum().required(),
                 !target.isPrimary(),
                 selection == null ? replies.knownDigest(request.key()) : null,
-                selection);
+                selection,
+                group == null ? List.of() : group.ask(target.node()));
     }
 
     private void onLocalReply(PeerReply.ReadReply reply) {
@@ -225,8 +270,13 @@ public final class ReadOperation extends Operation<ReadOutcome>
 
     @Override
     public void onReply(NodeId from, PeerReply.ReadReply reply) {
+        record(from, reply);
+        advance();
+    }
+
+    private void record(NodeId from, PeerReply.ReadReply reply) {
         if (reply.matchesDigest() && replies.isEmpty()) {
-            onFailed(from, ReplicaState.FAILED);
+            recordFailure(from, ReplicaState.FAILED);
             return;
         }
         if (stage == Stage.GATHERING && replies.isEmpty()) {
@@ -243,8 +293,11 @@ public final class ReadOperation extends Operation<ReadOutcome>
             reserveMemory(replies.merged().heapBytes());
         } catch (DivergedException _) {
             shard().recordEvent(Event.REPLICAS_DIVERGED);
-            onFailed(from, ReplicaState.FAILED);
+            recordFailure(from, ReplicaState.FAILED);
             return;
+        }
+        if (group != null) {
+            group.onReply(from, reply);
         }
         if (!reply.verified()) {
             shard().recordEvent(Event.REPLICA_UNVERIFIED);
@@ -252,13 +305,17 @@ public final class ReadOperation extends Operation<ReadOutcome>
         }
 
         recordState(from, reply.verified() ? ReplicaState.OK : ReplicaState.UNVERIFIED);
-        advance();
     }
 
     @Override
     public void onFailed(NodeId to, ReplicaState state) {
-        recordState(to, state);
+        recordFailure(to, state);
         advance();
+    }
+
+    private void recordFailure(NodeId node, ReplicaState state) {
+        disbandGroup();
+        recordState(node, state);
     }
 
     private void recordState(NodeId node, ReplicaState state) {
@@ -307,9 +364,14 @@ public final class ReadOperation extends Operation<ReadOutcome>
                         null,
                         isComplete ? null : round.quorumNotMet(Failure.Outcome.NOTHING_DONE),
                         lacksOnlyOverlap && hasOverlappedW());
+        if (isComplete) {
+            respondToGroup(
+                    siblings -> underLease(new ReadOutcome.Read(siblings, result.receipt())));
+        }
+        disbandGroup();
         boolean mustBeMonotonic = round.quorum().isStrictMajority() || dependsOnJoiningNode();
         if (!mustBeMonotonic || !purpose.needsQuorum() || isStoredOnQuorum(result.siblings())) {
-            respondUnderLease(result);
+            respond(underLease(result));
             return;
         }
         stage = Stage.WRITING_BACK;
@@ -322,7 +384,7 @@ public final class ReadOperation extends Operation<ReadOutcome>
                         remainingNanos(),
                         failure -> {
                             if (failure == null) {
-                                respondUnderLease(result);
+                                respond(underLease(result));
                             } else {
                                 respond(failure);
                             }
@@ -330,14 +392,13 @@ public final class ReadOperation extends Operation<ReadOutcome>
                 .start();
     }
 
-    private void respondUnderLease(ReadOutcome.Read result) {
+    private ReadOutcome underLease(ReadOutcome.Read result) {
         // A range read of a sloppy bucket queries only primaries, but needs no lease either.
         if (request.kind() == Quorum.Kind.SLOPPY || shard().mayServe(quorum.kind())) {
-            respond(result);
-        } else {
-            shard().recordEvent(Event.LEASE_MISSING);
-            respond(shard().noLease());
+            return result;
         }
+        shard().recordEvent(Event.LEASE_MISSING);
+        return shard().noLease();
     }
 
     /**
@@ -369,7 +430,9 @@ public final class ReadOperation extends Operation<ReadOutcome>
                         waitScope == WaitScope.NOTHING
                                 ? Event.REQUEST_TIMED_OUT
                                 : Event.QUORUM_IMPOSSIBLE);
-        respond(round.incompleteRead(shard()::isReachable));
+        Failure failure = round.incompleteRead(shard()::isReachable);
+        respondToGroup(_ -> failure);
+        respond(failure);
     }
 
     private void respond(ReadOutcome outcome) {
@@ -454,6 +517,11 @@ public final class ReadOperation extends Operation<ReadOutcome>
     private void waitOnlyFor(WaitScope remaining) {
         waitScope = remaining;
         advance();
+    }
+
+    @Override
+    protected void onEnded() {
+        disbandGroup();
     }
 
     @Override

@@ -14,6 +14,8 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.ShardMap;
+import coterie.storage.memory.Quota;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.row.RecordLookup;
 import coterie.storage.row.ReplicatedRecord;
@@ -29,6 +31,7 @@ import coterie.storage.update.Update;
 import coterie.storage.update.UpdateListener;
 import coterie.storage.update.UpdateOutcome;
 import coterie.storage.version.Siblings;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -46,8 +49,10 @@ public final class Replica {
     private final ShardContext shard;
     private final CorruptRecords corruptRecords;
     private final PatchReceiver patches;
+    private final ShardMap shards;
 
-    public Replica(ShardContext shard, CorruptRecords corruptRecords) {
+    public Replica(ShardContext shard, CorruptRecords corruptRecords, ShardMap shards) {
+        this.shards = shards;
         this.shard = shard;
         this.patches = new PatchReceiver(shard);
         this.corruptRecords = corruptRecords;
@@ -75,8 +80,56 @@ public final class Replica {
                             request.key(), lookup -> listener.accept(readReply(request, lookup)));
         } else {
             shard.engine()
-                    .read(request.key(), lookup -> listener.accept(readReply(request, lookup)));
+                    .read(
+                            request.key(),
+                            lookup ->
+                                    listener.accept(
+                                            withOthers(request, readReply(request, lookup))));
         }
+    }
+
+    /**
+     * Answers the other keys up to the first that is not in memory, so that no key waits for the
+     * disk on behalf of another.
+     */
+    private PeerReply.ReadReply withOthers(PeerRequest.Read request, PeerReply.ReadReply first) {
+        if (request.others().isEmpty()) {
+            return first;
+        }
+        int ownShard = shards.shardOf(shard.rings().partitionOf(request.key()));
+        List<PeerReply.ReadReply> replies = new ArrayList<>(request.others().size());
+        for (PeerRequest.Read.OtherKey other : request.others()) {
+            int count = replies.size();
+            if (shards.shardOf(shard.rings().partitionOf(other.key())) == ownShard) {
+                shard.engine()
+                        .read(
+                                other.key(),
+                                lookup -> replies.add(otherReply(request, other, lookup)));
+            }
+            if (replies.size() == count) {
+                break;
+            }
+        }
+        return first.with(new PeerReply.ReadReply.Others(shards, List.copyOf(replies)));
+    }
+
+    /** A large record must be counted against the memory limit, which only its own read does. */
+    private PeerReply.ReadReply otherReply(
+            PeerRequest.Read request, PeerRequest.Read.OtherKey other, RecordLookup lookup) {
+        return lookup.siblings().heapBytes() < Quota.MIN_POOLED_BYTES
+                ? readReply(
+                        new PeerRequest.Read(
+                                request.id(),
+                                request.epoch(),
+                                other.key(),
+                                request.n(),
+                                request.r(),
+                                false,
+                                other.knownDigest(),
+                                null),
+                        lookup)
+                : new PeerReply.ReadReply(
+                        request.id(), shard.epoch(), new ReplicatedRecord(Siblings.NONE, 0), false);
     }
 
     private PeerReply.ReadReply readReply(PeerRequest.Read request, RecordLookup lookup) {

@@ -55,6 +55,8 @@ public record Scenario(
 
     public static final long MILLIS = 1_000_000L;
 
+    public static final int MAX_GROUP_READS = 5;
+
     /** Longer than any request can stay in flight, even if it is delayed or duplicated. */
     private static final long TOMBSTONE_MIN_AGE_MILLIS = 15_000;
 
@@ -488,5 +490,13 @@ public record Scenario(
     /** The nodes, in the order of the ring's members. */
     public List<NodeId> nodes() {
         return ring.members().stream().map(Member::id).toList();
+    }
+
+    /**
+     * Whether clients send several reads at once, which then share their messages. A low limit on
+     * requests would only shed them.
+     */
+    public boolean readsInGroups() {
+        return Math.floorMod(seed, 8) == 7 && maxRequestsInFlight > MAX_GROUP_READS;
     }
 }

@@ -117,6 +117,24 @@ final class SimulatedClient {
         RequestedQuorum quorum = drawQuorum();
         CausalContext minContext = random.nextInt(8) == 0 ? pickContext(key) : null;
         long timeout = timeoutNanos();
+        get(process, key, quorum, minContext, timeout, iteration::end);
+        for (int i =
+                        cluster.scenario().readsInGroups()
+                                ? random.nextInt(Scenario.MAX_GROUP_READS)
+                                : 0;
+                i > 0;
+                i--) {
+            get(process, pick(cluster.scenario().keys()), quorum, null, timeout, () -> {});
+        }
+    }
+
+    private void get(
+            SimulatedProcess process,
+            Key key,
+            RequestedQuorum quorum,
+            @Nullable CausalContext minContext,
+            long timeout,
+            Runnable onResponse) {
         ResponseChecker.PendingRead pendingRead =
                 checker.beginRead(process, key, quorum, minContext, timeout, name);
         GetRequest request =
@@ -132,7 +150,7 @@ final class SimulatedClient {
                                     observer.accept(outcome);
                                     CausalContext context = pendingRead.check(outcome);
                                     rememberContext(key, context);
-                                    iteration.end();
+                                    onResponse.run();
                                 }));
     }
 

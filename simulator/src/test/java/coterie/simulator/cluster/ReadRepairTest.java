@@ -76,6 +76,7 @@ class ReadRepairTest {
 
         for (int i = 0; i < MAX_AWAITING_LATE_REPLIES + REQUESTS_OVER_LIMIT; i++) {
             cluster.sloppyRead("n1", 3, 2);
+            cluster.advanceMillis(0); // or the reads would share one operation
         }
         cluster.advanceMillis(800);
 

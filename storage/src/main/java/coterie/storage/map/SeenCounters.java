@@ -74,6 +74,9 @@ public record SeenCounters(SortedMap<Long, BigInteger> shares, long folds) {
     public CounterRemovals.@Nullable Plan plan(
             List<Sibling> totals, CausalContext context, Siblings live, long nowMillis) {
         CounterRemovals.Plan plan = new CounterRemovals.Plan();
+        if (totals.isEmpty()) {
+            return plan;
+        }
         boolean mayHaveMissedFold =
                 !context.covers(live.context())
                         && !context.isEmpty()

@@ -19,6 +19,7 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -110,6 +111,9 @@ public final class KeyEntry {
     }
 
     public Expiry expiry() {
+        if (!fields.containsKey("ttl") && !fields.containsKey("expiresAt")) {
+            return Expiry.BUCKET_DEFAULT;
+        }
         return Expiry.parse(
                 "ttl of " + location,
                 fields.get("ttl"),
@@ -209,10 +213,13 @@ public final class KeyEntry {
     private byte[] keyBytes() {
         var _ = required("bucket");
         String key = required("key");
-        if (!UTF_8.newEncoder().canEncode(key)) {
+        byte[] bytes = key.getBytes(UTF_8);
+        if (!key.equals(new String(bytes, UTF_8))) {
             throw invalid("has a key with an unpaired surrogate");
         }
-        return PercentEncoding.decodeText(key.getBytes(UTF_8), "the key of " + location);
+        return key.indexOf('%') < 0
+                ? bytes
+                : PercentEncoding.decodeText(bytes, "the key of " + location);
     }
 
     private Key key(String bucketAdvice, byte[] bytes) {
@@ -253,7 +260,12 @@ public final class KeyEntry {
     }
 
     public @Nullable Value value() {
-        List<String> presentFields = VALUE_FIELDS.stream().filter(fields::containsKey).toList();
+        List<String> presentFields = new ArrayList<>(1);
+        for (String name : VALUE_FIELDS) {
+            if (fields.containsKey(name)) {
+                presentFields.add(name);
+            }
+        }
         if (presentFields.size() > 1) {
             throw invalid("has " + presentFields + ", but may have only one of " + VALUE_FIELDS);
         }

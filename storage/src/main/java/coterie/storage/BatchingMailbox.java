@@ -1,0 +1,38 @@
+package coterie.storage;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Passes items to a handler on a mailbox. Items that arrive while the mailbox is busy share one
+ * task, and a lone item is not delayed. Thread-safe.
+ */
+public final class BatchingMailbox<T> {
+
+    private final Mailbox mailbox;
+    private final Consumer<List<T>> handler;
+    private List<T> waiting = new ArrayList<>();
+
+    public BatchingMailbox(Mailbox mailbox, Consumer<List<T>> handler) {
+        this.mailbox = mailbox;
+        this.handler = handler;
+    }
+
+    public void post(T item) {
+        if (addIsFirst(item)) {
+            mailbox.post(() -> handler.accept(takeAll()));
+        }
+    }
+
+    private synchronized boolean addIsFirst(T item) {
+        waiting.add(item);
+        return waiting.size() == 1;
+    }
+
+    private synchronized List<T> takeAll() {
+        List<T> items = waiting;
+        waiting = new ArrayList<>();
+        return items;
+    }
+}
