@@ -20,23 +20,31 @@ public final class OnceAccess {
     private final StrongKeys keys;
     private final ClusterView cluster;
     private final SecureRandom random = new SecureRandom();
-    private volatile long lastSharedNanos = System.nanoTime() - UPGRADE_SPREAD_NANOS;
+    private volatile boolean awaitsUpgrade;
+    private volatile long upgradeSeenNanos = System.nanoTime() - UPGRADE_SPREAD_NANOS;
 
     public OnceAccess(StrongKeys keys, ClusterView cluster) {
         this.keys = keys;
         this.cluster = cluster;
+        this.awaitsUpgrade = !cluster.metadata().supports(ClusterVersion.V0_11);
     }
 
     OnceRecords recordsOf(HttpExchange exchange) {
-        OnceRecords.Storage storage = OnceRecords.Storage.SHARED;
+        return new OnceRecords(keys, exchange.telemetry().caller(), storage(), random::nextLong);
+    }
+
+    private OnceRecords.Storage storage() {
         if (!cluster.metadata().supports(ClusterVersion.V0_11)) {
-            lastSharedNanos = System.nanoTime();
-        } else if (System.nanoTime() - lastSharedNanos < UPGRADE_SPREAD_NANOS) {
-            storage = OnceRecords.Storage.NEWLY_PRIVATE;
-        } else {
-            storage = OnceRecords.Storage.PRIVATE;
+            awaitsUpgrade = true;
+            return OnceRecords.Storage.SHARED;
         }
-        return new OnceRecords(keys, exchange.telemetry().caller(), storage, random::nextLong);
+        if (awaitsUpgrade) {
+            upgradeSeenNanos = System.nanoTime();
+            awaitsUpgrade = false;
+        }
+        return System.nanoTime() - upgradeSeenNanos < UPGRADE_SPREAD_NANOS
+                ? OnceRecords.Storage.NEWLY_PRIVATE
+                : OnceRecords.Storage.PRIVATE;
     }
 
     /** Checks the caller's role for a key that may be a record. */

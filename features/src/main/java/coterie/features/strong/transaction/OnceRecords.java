@@ -17,6 +17,7 @@ import coterie.ring.Key;
 import coterie.storage.version.Content;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -190,10 +191,7 @@ public record OnceRecords(
             commit(request, request.parts(), listener);
             return;
         }
-        readSecret(
-                source.key(),
-                request.timeoutNanos(),
-                listener::accept,
+        Consumer<Long> sealAndCommit =
                 stored -> {
                     long secret = stored != 0 ? stored : secrets.getAsLong() | 1;
                     commit(
@@ -202,7 +200,15 @@ public record OnceRecords(
                                     .map(part -> seal(part, source.key(), secret))
                                     .toList(),
                             listener);
-                });
+                };
+        // Without a version to match, the write could follow a delete, and must not restore its
+        // secret.
+        if (source.condition() instanceof Condition.Unchanged unchanged
+                && !unchanged.equals(Condition.Unchanged.ANY)) {
+            readSecret(source.key(), request.timeoutNanos(), listener::accept, sealAndCommit);
+        } else {
+            sealAndCommit.accept(0L);
+        }
     }
 
     /** The part whose new value the record repeats, as that of an {@code update} does, or null. */
@@ -213,7 +219,7 @@ public record OnceRecords(
         }
         return parts.getFirst().newValue() instanceof Content first
                         && parts.getLast().newValue() instanceof Content last
-                        && first.expiringAt(last.expiresAtMillis()).equals(last)
+                        && Arrays.equals(first.bytes(), last.bytes())
                 ? isRecord(parts.getFirst().key()) ? parts.getLast() : parts.getFirst()
                 : null;
     }
