@@ -148,7 +148,7 @@ public final class StrongKeyRoutes {
     public void put(HttpExchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         Condition condition = StrongKeyHeaders.condition(exchange.headers());
-        String requestId = StrongKeyHeaders.requestId(exchange.headers());
+        String requestId = idOfWrite(exchange);
         FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         Expiry expiry = Expiry.of(exchange.headers());
@@ -171,6 +171,20 @@ public final class StrongKeyRoutes {
                 });
     }
 
+    private static WriteOptions resendOf(HttpExchange exchange) {
+        String attempt = HeaderValues.singleValue(exchange.headers(), RequestHeaders.ATTEMPT);
+        return RequestHeaders.timeoutOnly(exchange.headers())
+                .withAttempt(RequestHeaders.ATTEMPT, attempt)
+                .write();
+    }
+
+    /** The request id, or else the id that all attempts of the write share, or null. */
+    private static @Nullable String idOfWrite(HttpExchange exchange) {
+        String requestId = StrongKeyHeaders.requestId(exchange.headers());
+        Attempt attempt = resendOf(exchange).attempt();
+        return requestId == null && attempt != null ? Long.toHexString(attempt.id()) : requestId;
+    }
+
     /** Changes a value's expiry. */
     public void touch(HttpExchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
@@ -180,14 +194,7 @@ public final class StrongKeyRoutes {
         Expiry expiry = Expiry.ofTouch(exchange.headers());
         long expiresAt = expiry.resolve(cluster, key.bucket());
         String requestId = StrongKeyHeaders.requestId(exchange.headers());
-        WriteOptions resend =
-                RequestHeaders.timeoutOnly(exchange.headers())
-                        .withAttempt(
-                                RequestHeaders.ATTEMPT,
-                                HeaderValues.singleValue(
-                                        exchange.headers(), RequestHeaders.ATTEMPT))
-                        .write();
-        Attempt attempt = resend.attempt();
+        WriteOptions resend = resendOf(exchange);
         if (cluster.metadata().supports(ClusterVersion.V0_11)) {
             StrongRequest.Change change =
                     new StrongRequest.Change(
@@ -195,9 +202,7 @@ public final class StrongKeyRoutes {
                                     ? Condition.Unchanged.ANY
                                     : condition,
                             new Content("", new byte[0], expiresAt),
-                            requestId == null && attempt != null
-                                    ? Long.toHexString(attempt.id())
-                                    : requestId,
+                            idOfWrite(exchange),
                             expiry.originalText(),
                             Kept.CONTENT);
             Expiry.requireEmptyBodyThenRun(
@@ -266,7 +271,7 @@ public final class StrongKeyRoutes {
     public void delete(HttpExchange exchange, RequestTarget target) {
         Key key = key(exchange, target);
         Condition condition = StrongKeyHeaders.condition(exchange.headers());
-        String requestId = StrongKeyHeaders.requestId(exchange.headers());
+        String requestId = idOfWrite(exchange);
         FencingToken fencingToken = StrongKeyHeaders.fencingToken(exchange.headers());
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         StrongRequest.Change change =

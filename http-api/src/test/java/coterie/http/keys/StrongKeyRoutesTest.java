@@ -295,6 +295,17 @@ class StrongKeyRoutesTest {
     }
 
     @Test
+    void attemptsOfOneWriteShareARequestId() {
+        for (String method : List.of("PUT", "DELETE")) {
+            strong.nextOutcome = StrongOutcome.IdInUse.ID_IN_USE;
+            api.request(method, KEY_PATH, "Coterie-Attempt: 9f3c61d2a07b5e48.2;age=40");
+
+            assertThat(((StrongRequest.Change) strong.requests.getLast().action()).requestId())
+                    .isEqualTo("9f3c61d2a07b5e48");
+        }
+    }
+
+    @Test
     void fencingTokenReachesTheStore() {
         issueTokens("a.B_c-1", 17);
         issueTokens("orders", 2);
