@@ -25,7 +25,7 @@ class Devices {
         if (user.contains("/") || requestId.isEmpty()) {
             throw new IllegalArgumentException("invalid user " + user + " or request id " + requestId);
         }
-        return coterie.transact(user + "/" + requestId, Long.class, tx -> {
+        return coterie.transact(user + "/" + requestId, body, Long.class, tx -> {
             long number = tx.get(heads.key(user)).orElse(0L) + 1;
             tx.put(heads.key(user), number);
             tx.put(inbox.key(String.format(Locale.ROOT, "%s/%010d", user, number)), body);

@@ -21,4 +21,4 @@ async def send(user: str, request_id: str, body: str) -> int:
         tx.put(inbox, f"{user}/{number:010}", body)
         return number
 
-    return await coterie.transact(append, once=f"{user}/{request_id}")
+    return await coterie.transact(append, once=f"{user}/{request_id}", request=body)

@@ -17,5 +17,5 @@ export async function send(user: string, requestId: string, body: string) {
     tx.put(inbox, `${user}/${String(number).padStart(10, "0")}`, body);
     return number;
   };
-  return coterie.transact(append, { once: `${user}/${requestId}` });
+  return coterie.transact(append, { once: `${user}/${requestId}`, request: body });
 }
