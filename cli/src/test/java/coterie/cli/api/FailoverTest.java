@@ -97,7 +97,7 @@ class FailoverTest {
                 "http | backup - | NODE~Content-Length: 6~~<html> | not a complete backup",
                 "http | put b k v | HTTP/1.1 200 OK~Content-Length: 0~~ | does not name a Coterie cluster",
                 "http | delete b k | HTTP/1.1 204 No Content~~ | does not name a Coterie cluster",
-                "http | delete b k | HTTP/1.1 204 No Content~Cache-Control: no-store~~ | does not name a Coterie cluster",
+                "http | delete b k | HTTP/1.1 204 OK~Cache-Control: no-store~~ | does not name a Coterie cluster",
                 "http | get b k | HTTP/1.1 200 OK~Content-Length: 6~~<html> | does not name a Coterie cluster",
                 "http | get b k | HTTP/1.1 404 Not Found~Content-Length: 0~~ | does not name a Coterie cluster",
                 "http | put b k v --content-type € | '' | the value of Content-Type has",

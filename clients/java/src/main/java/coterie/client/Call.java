@@ -323,7 +323,7 @@ final class Call {
         node.inFlight.addAndGet(connections);
         try {
             if (isProbing) {
-                checkLiveness(node);
+                checkLiveness(node, false);
             }
             Duration nodeWait = plan.nodeWait();
             Request current = plan.poll() == null ? request : plan.poll().request().apply(nodeWait);
@@ -342,9 +342,10 @@ final class Call {
         }
     }
 
-    private void checkLiveness(Endpoint node)
+    private void checkLiveness(Endpoint node, boolean hasSentUnnamed)
             throws IOException, TimeoutException, InterruptedException {
-        node.checkLiveness(min(min(timeout, Endpoint.PROBE_TIMEOUT), timeLeft()), abort);
+        node.checkLiveness(
+                hasSentUnnamed, min(min(timeout, Endpoint.PROBE_TIMEOUT), timeLeft()), abort);
     }
 
     /** Once a frozen node has a write that is not idempotent, it cannot go to another node. */
@@ -395,7 +396,7 @@ final class Call {
             if ((isSuccess || status == 404 || status == 412)
                     && transport.acceptsOlderNodes
                     && !node.isSenderOf(response)) {
-                checkLiveness(node);
+                checkLiveness(node, true);
             }
             isAccepted = !isSuccess || node.isSenderOf(response);
         } finally {

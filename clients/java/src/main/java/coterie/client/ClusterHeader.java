@@ -28,6 +28,13 @@ final class ClusterHeader {
                         .equals("{\"status\":\"live\"}");
     }
 
+    static boolean hasCacheRuleOfNode(HttpResponse<?> response) {
+        return response.headers()
+                .firstValue("Cache-Control")
+                .orElse("")
+                .matches("no-store|no-cache");
+    }
+
     static String describeForeign(int status) {
         return "the response with the status "
                 + status

@@ -151,16 +151,23 @@ final class Endpoint {
     }
 
     boolean isSenderOf(HttpResponse<?> response) {
-        return isOlderNode || ClusterHeader.isIn(response);
+        return ClusterHeader.isIn(response)
+                || (isOlderNode && ClusterHeader.hasCacheRuleOfNode(response));
     }
 
-    void checkLiveness(Duration timeout, CompletableFuture<Void> abort)
+    /**
+     * @param hasSentUnnamed whether a response has just come without the cluster's name. Behind a
+     *     load balancer, the check may then reach a newer node than that request did
+     */
+    void checkLiveness(boolean hasSentUnnamed, Duration timeout, CompletableFuture<Void> abort)
             throws IOException, TimeoutException, InterruptedException {
         HttpResponse<InputStream> response = checkHealth("/health/live", timeout, abort);
-        isOlderNode =
-                transport.acceptsOlderNodes
-                        && !ClusterHeader.isIn(response)
-                        && ClusterHeader.isLivenessOfRelease010(response);
+        if (transport.acceptsOlderNodes
+                && (ClusterHeader.isIn(response)
+                        ? hasSentUnnamed
+                        : ClusterHeader.isLivenessOfRelease010(response))) {
+            isOlderNode = true;
+        }
         onResponse(response);
     }
 
