@@ -75,6 +75,8 @@ public sealed interface PeerReply extends Message
         private static final int WITH_OTHERS = 16;
 
         /**
+         * The replies for the other keys of a read.
+         *
          * @param shards the replica's shards, by which the sender can group its keys
          * @param replies for the first of the other keys, in their order. The rest is not answered
          */

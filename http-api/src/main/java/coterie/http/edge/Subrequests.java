@@ -9,7 +9,7 @@ import coterie.http.usage.RejectedUse;
 import coterie.http.usage.RequestMeter;
 import coterie.http.usage.Use;
 import coterie.ring.Key;
-import coterie.storage.BatchingMailbox;
+import coterie.storage.memory.BatchingMailbox;
 import coterie.storage.memory.Quota;
 import java.util.ArrayDeque;
 import java.util.HashMap;

@@ -23,7 +23,7 @@ final class FailureMapper {
                     + " (--overwrite), or with the bucket property overwrite";
 
     private static final String ID_ADVICE =
-            "that space is freed after about half an hour if all members are up, and ids do not block updates without one";
+            "space is freed after about half an hour if all members are up, and ids do not block updates without one";
 
     private FailureMapper() {}
 

@@ -124,6 +124,21 @@ class ReadGroupTest {
     }
 
     @Test
+    void aFirstKeyThatGetsNoReplyFailsAlone() {
+        storeAll(10);
+        Key first = KEYS.getFirst();
+        cluster.setMessageFilter((_, message) ->
+                !(message instanceof PeerRequest.Read read && read.key().equals(first)));
+
+        KEYS.forEach(key -> get(key, null));
+        cluster.advanceMillis(TIMEOUT_MILLIS + 1);
+
+        assertThat(outcomes.remove(first)).isInstanceOf(Failure.QuorumNotMet.class);
+        expected.remove(first);
+        assertAllKeysAreRead();
+    }
+
+    @Test
     void withoutAQuorumEveryKeyFailsAtItsDeadline() {
         storeAll(10);
         cluster.setMessageFilter((_, message) -> !(message instanceof PeerRequest.Read));

@@ -181,6 +181,10 @@ public final class ReadOperation extends Operation<ReadOutcome>
         scheduleHedge();
         armDeadline();
         boolean expectsMore = !round.uncoveredSets().isEmpty();
+        if (group != null) {
+            // A replica may be waiting for its disk, and only for this key.
+            schedule(PeerMonitor.fallbackDelayNanos(request.timeoutNanos()), this::disbandGroup);
+        }
         if (quorum.isSloppy() || expectsMore) {
             schedule(PeerMonitor.fallbackDelayNanos(request.timeoutNanos()), this::onSlowReplies);
         }

@@ -89,8 +89,8 @@ public final class Replica {
     }
 
     /**
-     * Answers the other keys up to the first that is not in memory, so that no key waits for the
-     * disk on behalf of another.
+     * Answers the other keys up to the first that is not in memory, so that the first key does not
+     * wait for their disk reads.
      */
     private PeerReply.ReadReply withOthers(PeerRequest.Read request, PeerReply.ReadReply first) {
         if (request.others().isEmpty()) {

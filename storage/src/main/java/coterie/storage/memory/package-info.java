@@ -5,6 +5,8 @@
  *
  * <p>The size of a record is known only once it has been read. The thread that reads it therefore
  * reserves it in the same step, or drops it, so each thread holds at most one uncounted record.
+ *
+ * <p>Like the quotas, a {@link coterie.storage.memory.BatchingMailbox} is shared between threads.
  */
 @NullMarked
 package coterie.storage.memory;

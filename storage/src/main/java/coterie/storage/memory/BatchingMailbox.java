@@ -1,7 +1,9 @@
-package coterie.storage;
+package coterie.storage.memory;
 
+import coterie.storage.Mailbox;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
 /**
@@ -12,6 +14,7 @@ public final class BatchingMailbox<T> {
 
     private final Mailbox mailbox;
     private final Consumer<List<T>> handler;
+    private final ReentrantLock lock = new ReentrantLock();
     private List<T> waiting = new ArrayList<>();
 
     public BatchingMailbox(Mailbox mailbox, Consumer<List<T>> handler) {
@@ -25,14 +28,24 @@ public final class BatchingMailbox<T> {
         }
     }
 
-    private synchronized boolean addIsFirst(T item) {
-        waiting.add(item);
-        return waiting.size() == 1;
+    private boolean addIsFirst(T item) {
+        lock.lock();
+        try {
+            waiting.add(item);
+            return waiting.size() == 1;
+        } finally {
+            lock.unlock();
+        }
     }
 
-    private synchronized List<T> takeAll() {
-        List<T> items = waiting;
-        waiting = new ArrayList<>();
-        return items;
+    private List<T> takeAll() {
+        lock.lock();
+        try {
+            List<T> items = waiting;
+            waiting = new ArrayList<>();
+            return items;
+        } finally {
+            lock.unlock();
+        }
     }
 }
