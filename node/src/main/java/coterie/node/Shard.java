@@ -105,7 +105,7 @@ public final class Shard {
         this.replica = new Replica(context, corruptRecords, new ShardMap(shardCount));
         this.readChecker = new ReadChecker(context, replica);
         this.coordinator = new Coordinator(context, replica, prunedEntries, readChecker);
-        this.gets = new BatchingMailbox<>(dependencies.mailbox(), coordinator::getAll);
+        this.gets = new BatchingMailbox<>(dependencies.mailbox()::post, coordinator::getAll);
         this.strongShard = new StrongShard(context, partitions);
         this.epochFilter = new EpochFilter(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);

@@ -1,6 +1,5 @@
 package coterie.storage.memory;
 
-import coterie.storage.Mailbox;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
@@ -12,19 +11,19 @@ import java.util.function.Consumer;
  */
 public final class BatchingMailbox<T> {
 
-    private final Mailbox mailbox;
+    private final Consumer<Runnable> mailbox;
     private final Consumer<List<T>> handler;
     private final ReentrantLock lock = new ReentrantLock();
     private List<T> waiting = new ArrayList<>();
 
-    public BatchingMailbox(Mailbox mailbox, Consumer<List<T>> handler) {
+    public BatchingMailbox(Consumer<Runnable> mailbox, Consumer<List<T>> handler) {
         this.mailbox = mailbox;
         this.handler = handler;
     }
 
     public void post(T item) {
         if (addIsFirst(item)) {
-            mailbox.post(() -> handler.accept(takeAll()));
+            mailbox.accept(() -> handler.accept(takeAll()));
         }
     }
 
