@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.cluster.api.WriteOutcome;
 import coterie.cluster.message.PeerRequest.ListPartitions;
 import coterie.cluster.message.PeerRequest.ReadRange;
+import coterie.cluster.message.RollbackMessage.PositionReport;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -19,6 +20,7 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,11 +112,27 @@ class MessageCodecTest {
         return switch (message) {
             case RepairRequest.CollectTombstones request ->
                     List.of(timesBytes(request.storedAtMillis()));
+            // The start of an optional field cannot be told from the trailing bytes of a newer
+            // version.
             case NodeMessage.ClockMessage.ClockReading _ ->
-                    List.of(Long.BYTES, 2 * Long.BYTES, 3 * Long.BYTES);
+                    IntStream.rangeClosed(1, 3 * Long.BYTES).boxed().toList();
+            case PeerReply.Stored stored when stored.position() != null ->
+                    IntStream.rangeClosed(1, PositionReport.BYTES).boxed().toList();
             case RepairReply.Collected reply -> List.of(timesBytes(reply.storedAtMillis()));
             default -> List.of();
         };
+    }
+
+    /** The options of a forwarded write are optional, but only as a whole. */
+    private static boolean endsBeforeOptions(byte[] prefix) {
+        try {
+            return decodeKnown(prefix) instanceof WriteRequest.ForwardWrite write
+                    && write.options().r() == null
+                    && write.options().attempt() == null
+                    && !write.options().keepsExpiry();
+        } catch (MalformedException _) {
+            return false;
+        }
     }
 
     private static int timesBytes(List<Long> times) {
@@ -133,11 +151,15 @@ class MessageCodecTest {
                             continue; // this prefix is a complete message
                         }
                         byte[] truncated = Arrays.copyOf(bytes, length);
+                        if (message instanceof WriteRequest.ForwardWrite
+                                && endsBeforeOptions(truncated)) {
+                            continue;
+                        }
                         boolean lacksOnlyOptionalFields =
                                 switch (message) {
                                     case PeerReply.ForwardReply(_, _, WriteOutcome.Written _) ->
-                                            length == bytes.length - 1;
-                                    case WriteRequest.ForwardWrite _ -> length == bytes.length - 3;
+                                            length == bytes.length - 2
+                                                    || length == bytes.length - 3;
 
                                     case PeerRequest.AcceptLoss _ -> length == bytes.length - 2;
                                     default -> false;

@@ -386,7 +386,10 @@ final class MessageExamples {
                                             number,
                                             NODES.generate(random),
                                             new Epoch(1 + random.nextInt(9))),
-                                    random.nextBoolean() ? random.nextLong() : null)
+                                    random.nextBoolean() ? random.nextLong() : null,
+                                    0,
+                                    null,
+                                    new Observation(List.of(), 5, null, SeenCounters.NONE))
                             .asPartial(Gen.oneOf(List.of(PartialRead.values())).generate(random));
         };
     }
