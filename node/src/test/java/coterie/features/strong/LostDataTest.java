@@ -3,6 +3,7 @@ package coterie.features.strong;
 import static coterie.features.strong.StrongScriptedCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.cluster.api.GetRequest;
 import coterie.cluster.api.ListOutcome;
 import coterie.cluster.api.ListRequest;
 import coterie.cluster.api.PutRequest;
@@ -126,6 +127,21 @@ class LostDataTest extends LossScenario {
         replaceCoordinatorsDiskWithoutRefill();
 
         assertThat(send(late)).isEqualTo("lost");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 16, 24})
+    void replicaThatStopsDuringTheRecoveryLeavesTheKeyUndecided(int millis) {
+        loseKey(3);
+        cluster.delayMessages(1);
+        store().get(new GetRequest(KEY, null, null, null, null, TIMEOUT_NANOS), _ -> {});
+        cluster.advanceMillis(millis);
+        cluster.stop(owner);
+
+        for (int pauseMillis : List.of(0, 100, 2_000)) {
+            cluster.advanceMillis(pauseMillis);
+            assertThat(get(3)).isEqualTo("undecided");
+        }
     }
 
     private PutRequest partialWrite(String kind) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import coterie.cli.testkit.CliResult;
 import coterie.cli.testkit.RandomText;
 import coterie.ring.await.Await;
 import java.io.IOException;
@@ -97,16 +98,21 @@ class RunbooksTest {
 
         String map = book.run("get shop map");
         book.run("export shop --prefix value >value.jsonl");
+        // A flush of the recent writes could copy a page just before its damage, and keep a key
+        // intact.
+        book.stop(1, 2, 3);
         corrupt("black-beans", 1, 2, 3);
         corrupt("red-lentils", 1, 2, 3);
+        book.start(1, 2, 3);
         for (String key : List.of("map", "value")) {
             Await.until(
                     key + " is lost", () -> book.api().get("/v1/kv/shop/" + key).status() == 503);
         }
 
         book.stop(3);
-        assertThat(book.execute(1, "import shop value.jsonl").status())
-                .as("a primary that is down may have a newer value")
+        CliResult refused = book.execute(1, "import shop value.jsonl");
+        assertThat(refused.status())
+                .as("a primary that is down may have a newer value: %s", refused.out())
                 .isOne();
         book.start(3);
         book.run("restore-all /backups/monday --bucket shop --only-missing");
@@ -154,7 +160,7 @@ class RunbooksTest {
         assertThat(book.api().getJson("/v1/kv/cache").path("keys")).hasSize(CACHE_KEYS);
     }
 
-    /** Overwrites a byte of the text in the data files of running nodes. */
+    /** Overwrites a byte of the text in the data files of the nodes. */
     private void corrupt(String text, int... nodes) throws IOException {
         for (int node : nodes) {
             Path path = book.data(node).resolve("shard-0/data.mdb");
