@@ -135,13 +135,14 @@ final class RouteTable {
     }
 
     private void registerOrdinaryKeyRoutes() {
+        RenderedMapCache renderedMaps = new RenderedMapCache(dependencies.memory().renderedMaps());
         KeyRoutes keys =
                 new KeyRoutes(
                         operations,
                         admission,
                         watches,
                         new ContentReader(dependencies.maxValueBytes()),
-                        new RenderedMapCache(dependencies.memory().renderedMaps()));
+                        renderedMaps);
         routes.at(
                 "/v1/kv/{bucket}/{key}",
                 onGetOrHead(ApiOperation.GET, whenReady(keys::get)),
@@ -164,7 +165,11 @@ final class RouteTable {
                 on(DELETE, ApiOperation.PREFIX_DELETE, whenReady(prefixDeletes::deleteOrdinary)));
         BatchRoute batches =
                 new BatchRoute(
-                        operations, admission, dependencies.gate(), dependencies.maxValueBytes());
+                        operations,
+                        admission,
+                        dependencies.gate(),
+                        renderedMaps,
+                        dependencies.maxValueBytes());
         routes.at(
                 "/v1/batch",
                 on(POST, ApiOperation.BATCH, whenReady(withoutQueryParameters(batches::post))));

@@ -64,7 +64,10 @@ public final class HeaderValues {
 
     /** Returns null if the header is absent. */
     public static @Nullable Boolean parseBoolean(MultiMap headers, CharSequence name) {
-        String text = singleValue(headers, name);
+        return parseBoolean(name, singleValue(headers, name));
+    }
+
+    public static @Nullable Boolean parseBoolean(CharSequence name, @Nullable String text) {
         if (text != null && !text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
             throw invalidValue(name, text, "true or false");
         }

@@ -21,9 +21,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the single-key requests of a batch or a prefix delete, and delivers their results in order.
- * Load shedding, limits and metrics apply to each as they would to a separate HTTP request.
- * Requests for the same key run sequentially.
+ * Runs the single-key requests of a batch or a prefix delete, and delivers their results. Load
+ * shedding, limits and metrics apply to each as they would to a separate HTTP request.
  *
  * <p>Confined to the exchange's event loop.
  *
@@ -84,7 +83,19 @@ public final class Subrequests<R extends Subrequests.Result> {
          */
         boolean isReady();
 
-        void accept(R result);
+        /**
+         * Whether results are delivered in the order of their requests, and requests for the same
+         * key run sequentially. Otherwise no request waits for another.
+         */
+        default boolean isOrdered() {
+            return true;
+        }
+
+        /** Receives the result of the request at this position. */
+        void accept(int index, R result);
+
+        /** Called when the remaining results are not ready yet. */
+        default void flush() {}
 
         /** Called once, when all results are delivered or the client has disconnected. */
         void end();
@@ -92,6 +103,7 @@ public final class Subrequests<R extends Subrequests.Result> {
 
     private final class Slot {
         private final Subrequest<R> request;
+        private final int index = requestCount++;
         private @Nullable Slot nextForKey;
         private long startedNanos;
         private @Nullable R result;
@@ -113,6 +125,7 @@ public final class Subrequests<R extends Subrequests.Result> {
     private final Queue<Slot> startable = new ArrayDeque<>();
     private final Map<Key, Slot> lastSlotByKey = new HashMap<>();
     private final BatchingMailbox<Runnable> completions;
+    private int requestCount;
     private int runningCount;
     private int outstandingPuts;
     private boolean hasEnded;
@@ -150,21 +163,20 @@ public final class Subrequests<R extends Subrequests.Result> {
             hasEnded = true;
             window.stream().map(slot -> slot.result).forEach(this::release);
             exchange.runGuarded(sink::end);
+        } else {
+            exchange.runGuarded(sink::flush);
         }
     }
 
     private void advance() {
-        while (canDeliverResults() && !window.isEmpty()) {
-            R result = window.element().result;
-            if (result == null) {
+        for (Iterator<Slot> slots = window.iterator(); slots.hasNext() && canDeliverResults(); ) {
+            Slot slot = slots.next();
+            if (slot.result != null) {
+                slots.remove();
+                deliver(slot, slot.result);
+            } else if (sink.isOrdered()) {
                 break;
             }
-            Subrequest<R> delivered = window.remove().request;
-            release(result);
-            outstandingPuts -= delivered.operation() == ApiOperation.PUT ? 1 : 0;
-            Problem denial =
-                    delivered.operation() == ApiOperation.GET ? exchange.recheckAccess() : null;
-            sink.accept(denial == null ? result : delivered.failureResult(denial));
         }
         while (window.size() < windowLimit() && requests.hasNext()) {
             enqueue(new Slot(requests.next()));
@@ -178,6 +190,14 @@ public final class Subrequests<R extends Subrequests.Result> {
         }
     }
 
+    private void deliver(Slot slot, R result) {
+        ApiOperation operation = slot.request.operation();
+        release(result);
+        outstandingPuts -= operation == ApiOperation.PUT ? 1 : 0;
+        Problem denial = operation == ApiOperation.GET ? exchange.recheckAccess() : null;
+        sink.accept(slot.index, denial == null ? result : slot.request.failureResult(denial));
+    }
+
     private int windowLimit() {
         return outstandingPuts == window.size() ? MAX_OUTSTANDING_PUTS : MAX_OUTSTANDING_REQUESTS;
     }
@@ -189,7 +209,7 @@ public final class Subrequests<R extends Subrequests.Result> {
     private void enqueue(Slot slot) {
         window.add(slot);
         outstandingPuts += slot.request.operation() == ApiOperation.PUT ? 1 : 0;
-        Key key = slot.request.key();
+        Key key = sink.isOrdered() ? slot.request.key() : null;
         Slot previous = key == null ? null : lastSlotByKey.put(key, slot);
         if (previous == null) {
             startable.add(slot);
@@ -264,7 +284,7 @@ public final class Subrequests<R extends Subrequests.Result> {
         Key key = slot.request.key();
         if (slot.nextForKey != null) {
             startable.add(slot.nextForKey);
-        } else if (key != null) {
+        } else if (key != null && sink.isOrdered()) {
             lastSlotByKey.remove(key);
         }
         RequestMeter meter = exchange.meter();

@@ -87,7 +87,7 @@ final class BatchResponse implements Subrequests.Sink<KeyResult> {
     }
 
     @Override
-    public void accept(KeyResult result) {
+    public void accept(int index, KeyResult result) {
         long bytes = result.bytes();
         inlineBytes += bytes;
         if (bytes < Offload.MIN_BYTES && inlineBytes < HttpExchange.CHUNK_BYTES) {

@@ -2,38 +2,27 @@ package coterie.http.keys;
 
 import coterie.cluster.api.KeyWrite;
 import coterie.cluster.api.WriteOptions;
-import coterie.cluster.metadata.Grant;
-import coterie.console.UsageReport.Kind;
 import coterie.http.edge.AdmissionControl;
 import coterie.http.edge.BodyReader;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Offload;
 import coterie.http.edge.ReadinessGate;
-import coterie.http.edge.RequestFilter;
-import coterie.http.edge.Subrequests;
 import coterie.http.keys.body.ContextTokens;
 import coterie.http.keys.body.KeyEntry;
 import coterie.http.keys.body.MapUpdateBody;
 import coterie.http.keys.body.MediaType;
+import coterie.http.keys.body.RenderedMapCache;
 import coterie.http.protocol.ApiOperation;
 import coterie.http.protocol.Json;
-import coterie.http.protocol.Problem;
-import coterie.http.protocol.ProblemCode;
 import coterie.http.protocol.RequestRejectedException;
-import coterie.http.usage.Use;
 import coterie.ring.Key;
 import coterie.storage.version.Value;
 import io.vertx.core.http.HttpHeaders;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +35,7 @@ public record BatchRoute(
         KeyOperations keyOperations,
         AdmissionControl admission,
         ReadinessGate gate,
+        RenderedMapCache renderedMaps,
         int maxValueBytes) {
 
     public static final int MAX_REQUESTS = 1_000;
@@ -55,8 +45,14 @@ public record BatchRoute(
     public void post(HttpExchange exchange) {
         RequestHeaders.rejectSingleKeyHeaders(exchange.headers(), "a batch");
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        boolean isNdjson = isNdjson(exchange);
-        Batch batch = new Batch(this, exchange);
+        BatchRun run = new BatchRun(this, exchange);
+        String type = contentType(exchange);
+        if (type.equals(MultiplexedBatch.CONTENT_TYPE)) {
+            new MultiplexedBatch(this, exchange, run).post(timeoutNanos);
+            return;
+        }
+        boolean isNdjson = type.equals(NDJSON_TYPE);
+        Batch batch = new Batch(this, exchange, run);
         Offload.readAndParse(
                 exchange,
                 MAX_BYTES,
@@ -66,55 +62,48 @@ public record BatchRoute(
                                 .toList(),
                 (requests, body) -> {
                     batch.addAll(requests);
-                    batch.run(timeoutNanos, isNdjson, body);
+                    run.rejectMalformedHeaders();
+                    run.start(
+                            timeoutNanos,
+                            new BatchResponse(exchange, isNdjson, run::resume, body::release));
                 });
     }
 
-    private static boolean isNdjson(HttpExchange exchange) {
+    private static String contentType(HttpExchange exchange) {
         String header =
                 Objects.requireNonNullElse(exchange.headers().get(HttpHeaders.CONTENT_TYPE), "");
-        return switch (MediaType.of(header).type()) {
-            case NDJSON_TYPE -> true;
-            case Json.CONTENT_TYPE -> false;
+        String type = MediaType.of(header).type();
+        return switch (type) {
+            case NDJSON_TYPE, Json.CONTENT_TYPE, MultiplexedBatch.CONTENT_TYPE -> type;
             default ->
                     throw HeaderValues.invalidValue(
                             "Content-Type", header, NDJSON_TYPE + " or " + Json.CONTENT_TYPE);
         };
     }
 
-    /** The bucket and the kind of a request, which determine what its headers mean. */
-    private record OptionsCacheKey(String bucket, RequestKind kind) {}
-
-    /** Starts a validated request. */
-    private interface Action {
-        void start(long timeoutNanos, Consumer<KeyResult> listener);
-    }
-
-    /** A parsed request, which still needs authorization and the options of its bucket. */
-    private record Parsed(@Nullable Key key, ApiOperation operation, Supplier<Item> item) {}
-
-    private record Item(@Nullable Key key, ApiOperation operation, @Nullable Use use, Action action)
-            implements Subrequests.Subrequest<KeyResult> {
-
-        @Override
-        public void start(long timeoutNanos, Consumer<KeyResult> listener) {
-            action.start(timeoutNanos, listener);
-        }
-
-        @Override
-        public KeyResult failureResult(Problem problem) {
-            return KeyResult.failed(key, problem);
+    void requireAllowedSize(Value value) {
+        if (value.sizeBytes() > maxValueBytes) {
+            throw new RequestRejectedException(
+                    BodyReader.tooLarge(
+                            "the value of " + value.sizeBytes() + " bytes",
+                            "value",
+                            maxValueBytes));
         }
     }
 
-    /** One batch, from its validation to its last result. */
+    /**
+     * A parsed request.
+     *
+     * @param add authorizes it, and adds it to the run with the options of its bucket
+     */
+    private record Parsed(@Nullable Key key, ApiOperation operation, Runnable add) {}
+
+    /** Validates the requests of a batch in JSON. */
     private static final class Batch {
 
         private final BatchRoute route;
         private final HttpExchange exchange;
-        private final List<Item> items = new ArrayList<>();
-        private final Map<OptionsCacheKey, RequestHeaders> optionsCache = new HashMap<>();
-        private @Nullable Subrequests<KeyResult> subrequests;
+        private final BatchRun run;
 
         /**
          * The writes of these keys ignore the batch's attempt, because resending one would cancel
@@ -122,8 +111,9 @@ public record BatchRoute(
          */
         private final Set<Key> repeatedKeys = new HashSet<>();
 
-        Batch(BatchRoute route, HttpExchange exchange) {
+        Batch(BatchRoute route, HttpExchange exchange, BatchRun run) {
             this.route = route;
+            this.run = run;
             this.exchange = exchange;
         }
 
@@ -133,7 +123,7 @@ public record BatchRoute(
                 return parse(BatchBody.parse(body, slice));
             } catch (RequestRejectedException e) {
                 ApiOperation unknown = ApiOperation.OTHER;
-                return new Parsed(null, unknown, () -> failure(null, unknown, e));
+                return new Parsed(null, unknown, () -> run.addFailure(null, unknown, e));
             }
         }
 
@@ -143,7 +133,7 @@ public record BatchRoute(
             try {
                 key = entry.fields().ordinaryKey();
             } catch (RequestRejectedException e) {
-                return new Parsed(null, operation, () -> failure(null, operation, e));
+                return new Parsed(null, operation, () -> run.addFailure(null, operation, e));
             }
             boolean isRead = operation == ApiOperation.GET;
             try {
@@ -151,15 +141,15 @@ public record BatchRoute(
                         ContextTokens.decodeOptional(
                                 key, entry.fields().optional("context"), "context");
                 KeyWrite write = parseWrite(key, entry);
-                return new Parsed(key, operation, () -> item(key, entry, context, write));
+                return new Parsed(key, operation, () -> add(key, entry, context, write));
             } catch (RequestRejectedException e) {
                 return new Parsed(
                         key,
                         operation,
                         () -> {
                             // A missing role or a bad header takes precedence.
-                            var _ = authorizeAndGetOptions(key, isRead);
-                            return failure(key, operation, e);
+                            var _ = run.authorizeAndGetOptions(key.bucket(), isRead);
+                            run.addFailure(key, operation, e);
                         });
             }
         }
@@ -180,34 +170,17 @@ public record BatchRoute(
 
         private void add(Parsed request) {
             try {
-                items.add(request.item().get());
+                request.add().run();
             } catch (RequestRejectedException e) {
-                items.add(failure(request.key(), request.operation(), e));
+                run.addFailure(request.key(), request.operation(), e);
             }
-        }
-
-        private static Item failure(
-                @Nullable Key key, ApiOperation operation, RequestRejectedException rejection) {
-            KeyResult result = KeyResult.failed(key, rejection.problem());
-            return new Item(key, operation, null, (_, listener) -> listener.accept(result));
-        }
-
-        private RequestHeaders authorizeAndGetOptions(Key key, boolean isRead) {
-            RequestFilter.requireRole(
-                    exchange, isRead ? Grant.Role.READ : Grant.Role.WRITE, key.bucket());
-            return optionsCache.computeIfAbsent(
-                    new OptionsCacheKey(
-                            key.bucket(), isRead ? RequestKind.READ : RequestKind.WRITE),
-                    cacheKey ->
-                            route.keyOperations()
-                                    .parseOptions(exchange, cacheKey.bucket(), cacheKey.kind()));
         }
 
         private RequestHeaders optionsOf(Key key, BatchBody.Entry entry, KeyWrite write) {
             boolean isRead = entry.operation() == ApiOperation.GET;
             KeyEntry fields = entry.fields();
             RequestHeaders options =
-                    authorizeAndGetOptions(key, isRead)
+                    run.authorizeAndGetOptions(key.bucket(), isRead)
                             .withOverwrite(fields.overwrite())
                             .keepingExpiry(
                                     write instanceof KeyWrite.Store
@@ -228,29 +201,17 @@ public record BatchRoute(
             return options.withoutAttempt();
         }
 
-        private Item item(
+        private void add(
                 Key key,
                 BatchBody.Entry entry,
                 ContextTokens.@Nullable ClientContext context,
                 KeyWrite write) {
-            ApiOperation operation = entry.operation();
-            boolean isRead = operation == ApiOperation.GET;
             RequestHeaders options = optionsOf(key, entry, write);
-            KeyOperations keys = route.keyOperations();
-            return isRead
-                    ? new Item(
-                            key,
-                            operation,
-                            keys.use(key, Kind.READ, options),
-                            (timeoutNanos, listener) ->
-                                    keys.read(key, context, options, timeoutNanos, listener))
-                    : new Item(
-                            key,
-                            operation,
-                            keys.use(key, write, options),
-                            (timeoutNanos, listener) ->
-                                    keys.write(
-                                            key, write, context, options, timeoutNanos, listener));
+            if (entry.operation() == ApiOperation.GET) {
+                run.addRead(key, context, options, result -> result);
+            } else {
+                run.addWrite(key, entry.operation(), write, context, options);
+            }
         }
 
         private KeyWrite parseMapUpdate(Key key, KeyEntry fields) {
@@ -292,49 +253,11 @@ public record BatchRoute(
                                         ? "is a put, but has none of json, text and base64"
                                         : "has a value, but only a put takes one");
             }
-            if (value != null && value.sizeBytes() > route.maxValueBytes()) {
-                throw new RequestRejectedException(
-                        BodyReader.tooLarge(
-                                "the value of " + value.sizeBytes() + " bytes",
-                                "value",
-                                route.maxValueBytes()));
+            if (value == null) {
+                return KeyWrite.Store.DELETE;
             }
-            return value == null ? KeyWrite.Store.DELETE : new KeyWrite.Store(value);
-        }
-
-        void run(long timeoutNanos, boolean isNdjson, BodyReader body) {
-            rejectMalformedHeaders();
-            BatchResponse response =
-                    new BatchResponse(exchange, isNdjson, this::resume, body::release);
-            subrequests =
-                    new Subrequests<>(
-                            exchange,
-                            route.admission(),
-                            route.gate(),
-                            timeoutNanos,
-                            items.iterator(),
-                            response);
-            resume();
-        }
-
-        /**
-         * Rejects the whole batch if a header is malformed. An out-of-range quorum depends on the
-         * bucket, so it fails only single requests.
-         */
-        private void rejectMalformedHeaders() {
-            for (RequestKind kind : List.of(RequestKind.READ, RequestKind.WRITE)) {
-                try {
-                    var _ = route.keyOperations().parseOptions(exchange, "", kind);
-                } catch (RequestRejectedException e) {
-                    if (e.problem().code() != ProblemCode.INVALID_QUORUM) {
-                        throw e;
-                    }
-                }
-            }
-        }
-
-        private void resume() {
-            Objects.requireNonNull(subrequests).resume();
+            route.requireAllowedSize(value);
+            return new KeyWrite.Store(value);
         }
     }
 }

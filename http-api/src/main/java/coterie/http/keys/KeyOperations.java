@@ -185,7 +185,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     private KeyResult result(Key key, RequestHeaders options, ReadOutcome outcome) {
         return switch (outcome) {
-            case ReadOutcome.Read read -> result(key, read).withPartialRead(read.partialRead());
+            case ReadOutcome.Read read ->
+                    result(key, read).withPartialRead(read.partialRead(), read.lacksOnlyMajority());
             case Failure failure -> KeyResult.failed(key, problem(key, options, failure, false));
         };
     }
@@ -212,7 +213,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                     update.expiresOnlyIfNew()
                                             ? Value.NEVER
                                             : update.expiresAtMillis().orElse(Value.NEVER))
-                            .withPartialRead(written.partialRead());
+                            .withPartialRead(written.partialRead(), false);
             case WriteOutcome.Written written -> {
                 meter.recordSiblings(key, written.siblingCount());
                 // The stored value may have kept an expiry, or be that of an earlier attempt.
@@ -231,7 +232,8 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                 ? kept.expiresAtMillis()
                                 : action.expiresAtMillis(),
                         written,
-                        written.partialRead());
+                        written.partialRead(),
+                        written.partialRead() != null);
             }
             case WriteOutcome.NotTouched(ReadOutcome.Read read) ->
                     read.siblings().isAbsent()

@@ -2,11 +2,16 @@ package coterie.http.keys;
 
 import coterie.cluster.api.PartialRead;
 import coterie.cluster.api.WriteOutcome;
+import coterie.http.edge.Expiry;
 import coterie.http.edge.Subrequests;
+import coterie.http.protocol.Json;
 import coterie.http.protocol.Problem;
 import coterie.ring.Key;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param expiresAtMillis when the written value expires, or {@link Value#NEVER}
  * @param written the outcome of a put, delete or touch of an ordinary key, or null
  * @param partialRead what the read reached if that was too little, or null
+ * @param isPartial false if a read lacks only the majority that a write with its context needs
  */
 record KeyResult(
         int status,
@@ -27,7 +33,8 @@ record KeyResult(
         @Nullable Problem problem,
         long expiresAtMillis,
         WriteOutcome.@Nullable Written written,
-        @Nullable PartialRead partialRead)
+        @Nullable PartialRead partialRead,
+        boolean isPartial)
         implements Subrequests.Result {
     KeyResult(
             int status,
@@ -35,16 +42,52 @@ record KeyResult(
             @Nullable String context,
             @Nullable Siblings siblings,
             @Nullable Problem problem) {
-        this(status, key, context, siblings, problem, Value.NEVER, null, null);
+        this(status, key, context, siblings, problem, Value.NEVER, null, null, false);
     }
 
     KeyResult expiringAt(long millis) {
-        return new KeyResult(status, key, context, siblings, problem, millis, written, partialRead);
+        return new KeyResult(
+                status, key, context, siblings, problem, millis, written, partialRead, isPartial);
     }
 
-    KeyResult withPartialRead(@Nullable PartialRead read) {
-        return new KeyResult(
-                status, key, context, siblings, problem, expiresAtMillis, written, read);
+    KeyResult withPartialRead(@Nullable PartialRead read, boolean lacksOnlyMajority) {
+        return read == null
+                ? this
+                : new KeyResult(
+                        status,
+                        key,
+                        context,
+                        siblings,
+                        problem,
+                        expiresAtMillis,
+                        written,
+                        read,
+                        !lacksOnlyMajority);
+    }
+
+    /** The response headers that describe this result. */
+    List<Map.Entry<CharSequence, String>> headers() {
+        List<Map.Entry<CharSequence, String>> headers = new ArrayList<>(2);
+        if (context != null) {
+            headers.add(Map.entry(RequestHeaders.CONTEXT, context));
+        }
+        if (expiresAtMillis != Value.NEVER) {
+            headers.add(Map.entry(Expiry.EXPIRES, Json.formatTime(expiresAtMillis)));
+        }
+        if (written != null && written.siblingCount() > 0) {
+            headers.add(
+                    Map.entry(RequestHeaders.SIBLINGS, Integer.toString(written.siblingCount())));
+        }
+        if (isPartial) {
+            headers.add(Map.entry(RequestHeaders.PARTIAL, "true"));
+        }
+        if (partialRead != null) {
+            headers.add(Map.entry(ReadResponseWriter.PARTIAL_READ, Json.enumLabel(partialRead)));
+        }
+        if (problem != null) {
+            problem.headers().forEach((name, value) -> headers.add(Map.entry(name, value)));
+        }
+        return headers;
     }
 
     static KeyResult written(Key key, @Nullable String context) {

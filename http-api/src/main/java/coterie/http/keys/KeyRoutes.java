@@ -310,16 +310,9 @@ public final class KeyRoutes {
         }
         KeyResult result = keyOperations.result(key, action, options, outcome);
         if (outcome instanceof WriteOutcome.Written written) {
-            if (result.context() != null) {
-                exchange.header(RequestHeaders.CONTEXT, result.context());
-            }
+            result.headers().forEach(header -> exchange.header(header.getKey(), header.getValue()));
             ReadResponseWriter.addReceiptHeaders(exchange, written.receipt());
-            Expiry.addResponseHeader(exchange, result.expiresAtMillis());
-            if (written.siblingCount() > 0) {
-                exchange.telemetry().setSiblingCount(written.siblingCount());
-                exchange.header(RequestHeaders.SIBLINGS, Integer.toString(written.siblingCount()));
-            }
-            ReadResponseWriter.addPartialHeaders(exchange, written.partialRead());
+            exchange.telemetry().setSiblingCount(written.siblingCount());
             exchange.end(204);
         } else if (outcome instanceof WriteOutcome.NotTouched(ReadOutcome.Read read)
                 && read.siblings().isAbsent()) {

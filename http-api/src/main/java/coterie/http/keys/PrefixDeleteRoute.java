@@ -236,7 +236,7 @@ public record PrefixDeleteRoute(
         }
 
         @Override
-        public void accept(KeyResult result) {
+        public void accept(int index, KeyResult result) {
             Problem problem = result.problem();
             if (problem == null) {
                 deletedCount++;

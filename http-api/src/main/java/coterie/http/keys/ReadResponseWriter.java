@@ -50,7 +50,7 @@ final class ReadResponseWriter {
                             RequestHeaders.CONSISTENCY,
                             RequestHeaders.SESSION));
 
-    private static final String PARTIAL_READ = "Coterie-Partial-Read";
+    static final String PARTIAL_READ = "Coterie-Partial-Read";
     private static final String SIBLINGS_PATH = "/v1/siblings/";
 
     /** Browsers never execute content with exactly one of these types. */
@@ -119,25 +119,17 @@ final class ReadResponseWriter {
                 });
     }
 
-    static void addPartialHeaders(HttpExchange exchange, @Nullable PartialRead read) {
-        if (read != null) {
-            exchange.header(RequestHeaders.PARTIAL, "true");
-            exchange.header(PARTIAL_READ, Json.enumLabel(read));
-        }
-    }
-
     /**
      * A GET may be part of an export, which needs no majority, so it only describes what a write
      * with its context would lack. A HEAD returns no value, so it can only precede such a write.
      */
     private static void addPartialHeaders(HttpExchange exchange, ReadOutcome.Read read) {
         PartialRead reached = read.partialRead();
-        if (reached != null
-                && read.lacksOnlyMajority()
-                && exchange.request().method().equals(HttpMethod.GET)) {
+        if (reached != null) {
             exchange.header(PARTIAL_READ, Json.enumLabel(reached));
-        } else {
-            addPartialHeaders(exchange, reached);
+            if (!read.lacksOnlyMajority() || !exchange.request().method().equals(HttpMethod.GET)) {
+                exchange.header(RequestHeaders.PARTIAL, "true");
+            }
         }
     }
 
@@ -160,7 +152,7 @@ final class ReadResponseWriter {
         return (uri.startsWith("/") ? uri : RequestTarget.of(uri).path()).startsWith(SIBLINGS_PATH);
     }
 
-    private static @Nullable Content singleValue(Siblings siblings) {
+    static @Nullable Content singleValue(Siblings siblings) {
         return siblings.values().size() == 1
                         && siblings.values().getFirst().value() instanceof Content content
                 ? content

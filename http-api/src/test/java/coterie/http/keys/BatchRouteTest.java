@@ -50,7 +50,7 @@ class BatchRouteTest {
 
     @AutoClose private final ApiServer api = server(10_000, 16 << 20);
 
-    private static ApiServer server(int requests, long bytes) {
+    static ApiServer server(int requests, long bytes) {
         return new ApiServer(
                 new ClientLimits(
                         100,
