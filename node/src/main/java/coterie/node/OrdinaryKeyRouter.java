@@ -22,13 +22,14 @@ record OrdinaryKeyRouter(ClusterView cluster, Shards shards) implements KeyValue
 
     @Override
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
-        shards.of(request.key()).postGet(new Coordinator.Get(request, listener));
+        Shard shard = shards.of(request.key());
+        shard.postKeyRequest(() -> shard.coordinator().get(request, listener));
     }
 
     @Override
     public void put(PutRequest request, Consumer<WriteOutcome> listener) {
         Shard shard = shards.of(request.key());
-        shard.post(() -> shard.coordinator().put(request, listener));
+        shard.postKeyRequest(() -> shard.coordinator().put(request, listener));
     }
 
     @Override

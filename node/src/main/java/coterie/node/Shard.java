@@ -64,7 +64,7 @@ public final class Shard {
     private final Replica replica;
     private final ReadChecker readChecker;
     private final Coordinator coordinator;
-    private final BatchingMailbox<Coordinator.Get> gets;
+    private final BatchingMailbox<Runnable> keyRequests;
     private final StrongShard strongShard;
     private final EpochFilter epochFilter;
     private final HintDelivery hintDelivery;
@@ -105,7 +105,7 @@ public final class Shard {
         this.replica = new Replica(context, corruptRecords, new ShardMap(shardCount));
         this.readChecker = new ReadChecker(context, replica);
         this.coordinator = new Coordinator(context, replica, prunedEntries, readChecker);
-        this.gets = new BatchingMailbox<>(dependencies.mailbox()::post, coordinator::getAll);
+        this.keyRequests = new BatchingMailbox<>(dependencies.mailbox()::post, coordinator::startTogether);
         this.strongShard = new StrongShard(context, partitions);
         this.epochFilter = new EpochFilter(context, coordinator, this::serve);
         this.hintDelivery = new HintDelivery(context);
@@ -305,9 +305,9 @@ public final class Shard {
         context.onDisconnected(peer);
     }
 
-    /** Thread-safe. */
-    void postGet(Coordinator.Get get) {
-        gets.post(get);
+    /** Starts a request for an ordinary key together with those that arrive beside it. Thread-safe. */
+    void postKeyRequest(Runnable request) {
+        keyRequests.post(request);
     }
 
     /** Runs the task on this shard's mailbox. */

@@ -19,6 +19,11 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.cluster.api.PutRequest;
+import coterie.cluster.api.WriteOutcome;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +57,32 @@ class ReadGroupTest {
 
         assertAllKeysAreRead();
         assertThat(sentReads()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theReadsBeforeAHundredWritesTakeOneMessage(boolean isDelete) {
+        storeAll(1_000);
+        // The coordinator has missed this value, and must replace it too.
+        Key missed = KEYS.get(7);
+        List.of("n2", "n3").forEach(node -> cluster.store(node, missed, value(missed, 2, 10), 3));
+        Value value = isDelete ? Tombstone.TOMBSTONE : new Content("a/b", new byte[1]);
+        List<WriteOutcome> written = new ArrayList<>();
+
+        for (Key key : KEYS) {
+            PutRequest write =
+                    new PutRequest(key, value, null, null, null, null, TIMEOUT_MILLIS * 1_000_000);
+            cluster.node("n1").ordinaryKeys().put(write.withOverwrite(true), written::add);
+        }
+        cluster.advanceMillis(500);
+
+        assertThat(written).hasSize(KEYS.size()).hasOnlyElementsOfType(WriteOutcome.Written.class);
+        assertThat(sentReads()).filteredOn(read -> !read.key().equals(missed)).hasSize(1);
+        for (Key key : KEYS) {
+            assertThat(cluster.readLocal("n2", key).siblings().values())
+                    .extracting(Sibling::value)
+                    .containsExactly(value);
+        }
     }
 
     @Test

@@ -57,6 +57,9 @@ public final class Coordinator {
     private final ForwardedRequests forwardedRequests;
     private final RequestObserver observer;
 
+    /** The groups that a read may join, or null outside {@link #startTogether}. */
+    private @Nullable List<ReadGroup> openGroups;
+
     /**
      * @param replica the local replica
      * @param prunedEntries the context entries that this shard has recently pruned
@@ -91,29 +94,29 @@ public final class Coordinator {
         return prunedEntries;
     }
 
-    /** A client's read, and who waits for it. */
-    public record Get(GetRequest request, Consumer<ReadOutcome> listener) {}
-
-    /** Executes reads that have arrived together. Those with the same replicas share a round. */
-    public void getAll(List<Get> gets) {
+    /**
+     * Starts requests that have arrived together. Their reads share a round if they have the same
+     * replicas, and so do the reads that precede their writes.
+     *
+     * @param requests each calls {@link #get} or {@link #put}
+     */
+    public void startTogether(List<Runnable> requests) {
         // A node of 0.10 would ignore all keys of a message but the first.
-        boolean mayShare =
-                gets.size() > 1 && shard.rings().metadata().supports(ClusterVersion.V0_11);
-        for (int from = 0; from < gets.size(); from += MAX_COMPARED_READS) {
+        if (requests.size() == 1 || !shard.rings().metadata().supports(ClusterVersion.V0_11)) {
+            requests.forEach(Runnable::run);
+            return;
+        }
+        for (int from = 0; from < requests.size(); from += MAX_COMPARED_READS) {
             List<ReadGroup> groups = new ArrayList<>();
-            for (Get get : gets.subList(from, Math.min(gets.size(), from + MAX_COMPARED_READS))) {
-                get(get.request(), get.listener(), mayShare ? groups : null);
-            }
+            openGroups = groups;
+            requests.subList(from, Math.min(requests.size(), from + MAX_COMPARED_READS))
+                    .forEach(Runnable::run);
+            openGroups = null;
             groups.forEach(ReadGroup::start);
         }
     }
 
     public void get(GetRequest request, Consumer<ReadOutcome> listener) {
-        get(request, listener, null);
-    }
-
-    private void get(
-            GetRequest request, Consumer<ReadOutcome> listener, @Nullable List<ReadGroup> groups) {
         BucketProperties bucket = shard.rings().bucketProperties(request.key().bucket());
         int memberCount = listSize(request.kind(), bucket);
         QuorumSpec quorum =
@@ -142,9 +145,7 @@ public final class Coordinator {
                     request.overlapsWrites()
                             ? rules.forReplacingRead(quorum, request.r() != null)
                             : rules.forRead(quorum);
-            if (groups == null || !ReadGroup.tryAdd(groups, this, request, readQuorum, respond)) {
-                read(request, readQuorum, ReadPurpose.RETURN, respond);
-            }
+            read(request, readQuorum, ReadPurpose.RETURN, respond);
         }
     }
 
@@ -160,7 +161,10 @@ public final class Coordinator {
             Consumer<ReadOutcome> listener) {
         CausalContext clientContext = request.minContext();
         if (clientContext == null) {
-            new ReadOperation(shard, replica, request, quorum, purpose, listener).start();
+            if (openGroups == null
+                    || !ReadGroup.tryAdd(openGroups, this, request, quorum, purpose, listener)) {
+                new ReadOperation(shard, replica, request, quorum, purpose, listener).start();
+            }
             return;
         }
         long deadline = shard.environment().nanos() + request.timeoutNanos();

@@ -2,6 +2,7 @@ package coterie.replication.quorum;
 
 import coterie.cluster.api.GetRequest;
 import coterie.cluster.api.ReadOutcome;
+import coterie.cluster.bucket.ExtraQuorum;
 import coterie.cluster.bucket.QuorumSpec;
 import coterie.cluster.message.PeerReply.ReadReply;
 import coterie.cluster.message.PeerRequest;
@@ -52,6 +53,7 @@ final class ReadGroup {
     private final ShardContext shard;
     private final Member first;
     private final QuorumSpec quorum;
+    private final ReadPurpose purpose;
     private final List<NodeId> primaries;
     private final List<Member> others = new ArrayList<>(0);
     private final Map<NodeId, List<Member>> askedOf = new HashMap<>();
@@ -60,11 +62,12 @@ final class ReadGroup {
     private long startNanos;
 
     private ReadGroup(
-            Coordinator coordinator, Member first, QuorumSpec quorum, List<NodeId> primaries) {
+            Coordinator coordinator, Member first, QuorumSpec quorum, ReadPurpose purpose, List<NodeId> primaries) {
         this.coordinator = coordinator;
         this.shard = coordinator.shard();
         this.first = first;
         this.quorum = quorum;
+        this.purpose = purpose;
         this.primaries = primaries;
         this.timeoutNanos = first.request.timeoutNanos();
     }
@@ -78,12 +81,11 @@ final class ReadGroup {
             Coordinator coordinator,
             GetRequest request,
             QuorumSpec quorum,
+            ReadPurpose purpose,
             Consumer<ReadOutcome> listener) {
         ShardContext shard = coordinator.shard();
-        if (request.minContext() != null
-                || request.trace() != null
-                || request.overlapsWrites()
-                || !quorum.extras().isEmpty()
+        if (request.trace() != null
+                || dependsOnOrder(quorum)
                 || shard.recordMemory().expectedBytes(request.key()) > 0
                 || shard.placement().writeLists(request.key(), quorum).size() > 1
                 || !shard.placement()
@@ -95,13 +97,23 @@ final class ReadGroup {
         List<NodeId> primaries = shard.placement().readList(request.key(), quorum).primaries();
         for (int i = groups.size() - 1; i >= 0; i--) {
             ReadGroup group = groups.get(i);
-            if (group.accepts(request, quorum, primaries)) {
+            if (group.purpose == purpose && group.accepts(request, quorum, primaries)) {
                 group.others.add(member);
                 group.timeoutNanos = Math.min(group.timeoutNanos, request.timeoutNanos());
                 return true;
             }
         }
-        return groups.add(new ReadGroup(coordinator, member, quorum, primaries));
+        return groups.add(new ReadGroup(coordinator, member, quorum, purpose, primaries));
+    }
+
+    /** The keys of a group have the same primaries, but each has them in its own order. */
+    private static boolean dependsOnOrder(QuorumSpec quorum) {
+        for (ExtraQuorum extra : quorum.extras()) {
+            if (extra.n() != quorum.n()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean accepts(GetRequest request, QuorumSpec ownQuorum, List<NodeId> ownPrimaries) {
@@ -144,7 +156,7 @@ final class ReadGroup {
                 coordinator.replica(),
                 member.request.withTimeout(remainingNanos),
                 quorum,
-                ReadPurpose.RETURN,
+                purpose,
                 member.listener);
     }
 

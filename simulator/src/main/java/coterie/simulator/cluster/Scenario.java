@@ -55,7 +55,7 @@ public record Scenario(
 
     public static final long MILLIS = 1_000_000L;
 
-    public static final int MAX_GROUP_READS = 5;
+    public static final int MAX_GROUP_SIZE = 5;
 
     /** Longer than any request can stay in flight, even if it is delayed or duplicated. */
     private static final long TOMBSTONE_MIN_AGE_MILLIS = 15_000;
@@ -493,10 +493,10 @@ public record Scenario(
     }
 
     /**
-     * Whether clients send several reads at once, which then share their messages. A low limit on
+     * Whether clients send several requests at once, which then share their messages. A low limit on
      * requests would only shed them.
      */
-    public boolean readsInGroups() {
-        return Math.floorMod(seed, 8) == 7 && maxRequestsInFlight > MAX_GROUP_READS;
+    public boolean sendsInGroups() {
+        return Math.floorMod(seed, 8) == 7 && maxRequestsInFlight > MAX_GROUP_SIZE;
     }
 }

@@ -118,12 +118,7 @@ final class SimulatedClient {
         CausalContext minContext = random.nextInt(8) == 0 ? pickContext(key) : null;
         long timeout = timeoutNanos();
         get(process, key, quorum, minContext, timeout, iteration::end);
-        for (int i =
-                        cluster.scenario().readsInGroups()
-                                ? random.nextInt(Scenario.MAX_GROUP_READS)
-                                : 0;
-                i > 0;
-                i--) {
+        for (int i = drawCompanions(); i > 0; i--) {
             get(process, pick(cluster.scenario().keys()), quorum, null, timeout, () -> {});
         }
     }
@@ -154,6 +149,11 @@ final class SimulatedClient {
                                 }));
     }
 
+    /** How many further requests are sent together with one. */
+    private int drawCompanions() {
+        return cluster.scenario().sendsInGroups() ? random.nextInt(Scenario.MAX_GROUP_SIZE) : 0;
+    }
+
     /** A few values are large enough to trigger digest reads. */
     private int valueBytes() {
         int draw = random.nextInt(50);
@@ -163,11 +163,34 @@ final class SimulatedClient {
     private void put(SimulatedProcess process, Key key, Iteration iteration) {
         RequestedQuorum quorum = drawQuorum();
         CausalContext context = random.nextInt(4) == 0 ? null : pickContext(key);
-        Value value =
-                random.nextInt(cluster.scenario().isLongRun() ? 2 : 7) == 0
-                        ? Tombstone.TOMBSTONE
-                        : NamedValues.create(name + "-" + writeCount++, valueBytes());
+        Value value = drawValue();
         long timeout = timeoutNanos();
+        put(process, key, quorum, context, value, timeout, iteration::end);
+        for (int i = drawCompanions(); i > 0; i--) {
+            Key other = pick(cluster.scenario().keys());
+            // A delete without a context reads first.
+            if (random.nextInt(3) == 0) {
+                put(process, other, quorum, null, Tombstone.TOMBSTONE, timeout, () -> {});
+            } else {
+                put(process, other, quorum, pickContext(other), drawValue(), timeout, () -> {});
+            }
+        }
+    }
+
+    private Value drawValue() {
+        return random.nextInt(cluster.scenario().isLongRun() ? 2 : 7) == 0
+                ? Tombstone.TOMBSTONE
+                : NamedValues.create(name + "-" + writeCount++, valueBytes());
+    }
+
+    private void put(
+            SimulatedProcess process,
+            Key key,
+            RequestedQuorum quorum,
+            @Nullable CausalContext context,
+            Value value,
+            long timeout,
+            Runnable onResponse) {
         ResponseChecker.PendingWrite pendingWrite =
                 checker.beginWrite(process, key, quorum, context, value, timeout, name);
         PutRequest request =
@@ -181,7 +204,7 @@ final class SimulatedClient {
                                 .request()
                                 .withResponseChecks(outcome -> {
                                     rememberContext(key, pendingWrite.check(outcome));
-                                    iteration.end();
+                                    onResponse.run();
                                 }));
     }
 
