@@ -65,7 +65,8 @@ final class FileDamageTest {
     @Test
     @Tag("ci")
     void noDamageIsReadAsDataOrCausesACrashLoop() throws Exception {
-        assertThat(runCases(30)).containsKeys(Outcome.HARMLESS, Outcome.AT_START, Outcome.BY_SCRUB);
+        runCases(30, Set.of(Outcome.HARMLESS, Outcome.AT_START, Outcome.BY_SCRUB));
+
         assertThat(damagesByLoss).containsKeys(Loss.NOTHING, Loss.FEW_ROWS);
     }
 
@@ -73,11 +74,13 @@ final class FileDamageTest {
     @Tag("long")
     @Tag("disk-damage")
     void noneOfManyDamagesIsReadAsDataOrCausesACrashLoop() throws Exception {
-        Map<Outcome, Integer> outcomes = runCases(Integer.getInteger("damages", 1_000));
+        Map<Outcome, Integer> outcomes =
+                runCases(
+                        Integer.getInteger("damages", 1_000),
+                        Set.of(Outcome.CORRUPT_VALUE, Outcome.LOST_LOG, Outcome.BY_READ));
 
         Files.writeString(
                 Path.of("target", "disk-damage.txt"), outcomes + "\n" + damagesByLoss + "\n");
-        assertThat(outcomes).containsKeys(Outcome.CORRUPT_VALUE, Outcome.LOST_LOG, Outcome.BY_READ);
     }
 
     /** The other meta page describes the tables one transaction earlier, perhaps within a flush. */
@@ -104,13 +107,22 @@ final class FileDamageTest {
         }
     }
 
-    private Map<Outcome, Integer> runCases(int count) throws Exception {
+    /**
+     * Runs at least this many cases. What a seed hits depends on the layout of the files, so
+     * further cases follow until each of the required outcomes has occurred.
+     */
+    private Map<Outcome, Integer> runCases(int count, Set<Outcome> required) throws Exception {
         createImages();
         Map<Outcome, Integer> outcomes = new EnumMap<>(Outcome.class);
         ChildProcess child = startChild();
         try {
             long firstSeed = Long.getLong("seeds.first", 1);
-            for (long seed = firstSeed; seed < firstSeed + count; seed++) {
+            for (long seed = firstSeed;
+                    seed < firstSeed + count || !outcomes.keySet().containsAll(required);
+                    seed++) {
+                assertThat(seed - firstSeed)
+                        .as("%s lacks one of %s", outcomes, required)
+                        .isLessThan(count + 150);
                 SplittableRandom random = new SplittableRandom(seed);
                 int shard = random.nextInt(SampleDirectory.SHARDS);
                 boolean isKilled = random.nextBoolean();

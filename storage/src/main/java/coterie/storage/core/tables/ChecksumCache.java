@@ -46,6 +46,10 @@ final class ChecksumCache {
         return slots.get(indexOf(hash)) == entry(hash, checksum);
     }
 
+    boolean containsKey(long hash) {
+        return belongsTo(slots.get(indexOf(hash)), hash);
+    }
+
     void onWritten(long hash, int checksum) {
         slots.setRelease(indexOf(hash), entry(hash, checksum));
     }

@@ -19,6 +19,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChecksumUpdate {
 
+    /**
+     * A block's bound is a key, but its entries hold only hashes, so splitting a full block reads
+     * half of its rows. A block of this size therefore splits earlier, as soon as a new row falls
+     * near its middle and can be the bound.
+     */
+    private static final int EARLY_SPLIT_ENTRIES = 48;
+
+    /** Both parts of an early split have this many entries, so that they are not merged soon. */
+    private static final int MIN_SPLIT_ENTRIES = ChecksumBlock.MIN_ENTRIES + 4;
+
+    /** A new row, and the number of entries up to and including its own. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record NewRow(byte[] key, int entryCount) {}
+
     /** A changed row. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record RowChange(byte[] key, boolean isRemoved, int checksum) {}
@@ -31,6 +45,9 @@ final class ChecksumUpdate {
 
     /** The entries of the blocks that are being rewritten. */
     private ByteBuffer entries = ByteBuffer.allocate(0);
+
+    /** The rows that the blocks which are being rewritten did not have before. */
+    private final List<NewRow> newRows = new ArrayList<>();
 
     private boolean isCleared;
 
@@ -164,6 +181,7 @@ final class ChecksumUpdate {
             return remaining.size();
         }
         entries.clear();
+        newRows.clear();
         int applied = merge(first, rows, remaining);
         byte[] last = first.last();
         for (ChecksumBlock block = first;
@@ -175,13 +193,37 @@ final class ChecksumUpdate {
             }
             applied += merge(block, rows, remaining.subList(applied, remaining.size()));
         }
-        writeEntries(
-                first,
-                last,
-                entryCount() <= ChecksumBlock.MAX_ENTRIES
-                        ? List.of()
-                        : keysAfterChanges(view, first.after(), remaining.subList(0, applied)));
+        NewRow bound = newRowNearMiddle();
+        if (bound != null) {
+            write(first, first.after(), bound.key(), 0, bound.entryCount());
+            write(first, bound.key(), last, bound.entryCount(), entryCount());
+        } else if (entryCount() <= ChecksumBlock.MAX_ENTRIES) {
+            write(first, first.after(), last, 0, entryCount());
+        } else {
+            writeEntries(
+                    first,
+                    last,
+                    keysAfterChanges(view, first.after(), remaining.subList(0, applied)));
+        }
         return applied;
+    }
+
+    /** Returns a row after which the entries should split into two blocks, or null. */
+    private @Nullable NewRow newRowNearMiddle() {
+        int count = entryCount();
+        if (count < EARLY_SPLIT_ENTRIES) {
+            return null;
+        }
+        NewRow best = null;
+        int bestSmallerPart = Math.max(MIN_SPLIT_ENTRIES, count - ChecksumBlock.MAX_ENTRIES) - 1;
+        for (NewRow row : newRows) {
+            int smallerPart = Math.min(row.entryCount(), count - row.entryCount());
+            if (smallerPart > bestSmallerPart) {
+                best = row;
+                bestSmallerPart = smallerPart;
+            }
+        }
+        return best;
     }
 
     private ChecksumBlock dropAndReadNext(SortedTables.View view, ChecksumBlock block) {
@@ -197,16 +239,22 @@ final class ChecksumUpdate {
         while (applied < remaining.size() && block.contains(remaining.get(applied).key())) {
             RowChange change = remaining.get(applied++);
             int existing = block.indexOf(change.key());
+            // The writer takes a record as new on the word of its block, so the flush must check
+            // that against the table. Other new rows need no check behind the last entry.
+            boolean isAppended = copied == block.size() && table != ShardTable.RECORDS;
             int index =
                     existing >= 0
                             ? existing
-                            : copied == block.size() || change.isRemoved()
+                            : isAppended || change.isRemoved()
                                     ? copied
                                     : block.countBelow(change.key(), rows);
             copyEntries(block, copied, index);
             copied = existing >= 0 ? index + 1 : index;
             if (!change.isRemoved()) {
                 entries.putLong(block.hash(change.key())).putInt(change.checksum());
+                if (existing < 0) {
+                    newRows.add(new NewRow(change.key(), entryCount()));
+                }
             }
         }
         copyEntries(block, copied, block.size());
@@ -265,15 +313,18 @@ final class ChecksumUpdate {
         for (int blocks = blockCount(); blocks > 0; blocks--) {
             int to = from + (count - from) / blocks;
             write(
-                    new ChecksumBlock(
-                            table,
-                            first.salt(),
-                            from == 0 ? first.after() : keys.get(from - 1),
-                            to == count ? last : keys.get(to - 1),
-                            false,
-                            slice(entries, from, to)));
+                    first,
+                    from == 0 ? first.after() : keys.get(from - 1),
+                    to == count ? last : keys.get(to - 1),
+                    from,
+                    to);
             from = to;
         }
+    }
+
+    private void write(
+            ChecksumBlock first, byte[] after, byte @Nullable [] last, int from, int to) {
+        write(new ChecksumBlock(table, first.salt(), after, last, false, slice(entries, from, to)));
     }
 
     private void write(ChecksumBlock block) {

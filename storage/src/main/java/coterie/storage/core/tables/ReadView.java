@@ -7,6 +7,7 @@ import coterie.storage.row.RecordLookup;
 import coterie.storage.scan.ShardTable;
 import coterie.storage.table.Rows;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,26 @@ public final class ReadView implements AutoCloseable, Rows {
     public RecordLookup record(byte[] recordKey, RecordDecoder decoder) {
         ByteBuffer stored = get(ShardTable.RECORDS, recordKey);
         return stored == null ? RecordLookup.Missing.MISSING : decode(recordKey, stored, decoder);
+    }
+
+    /** Like {@link #record}, for the writer. See {@link RowChecksums#isNewRecord}. */
+    public RecordLookup recordToUpdate(byte[] recordKey, RecordDecoder decoder) {
+        return isNewRecord(view, recordKey)
+                ? RecordLookup.Missing.MISSING
+                : record(recordKey, decoder);
+    }
+
+    /** Returns a read that touches the pages that {@link #recordToUpdate} needs. */
+    public Consumer<SortedTables.View> upcomingUpdate(byte[] recordKey) {
+        return prefetcher -> {
+            if (!isNewRecord(prefetcher, recordKey)) {
+                UpcomingReads.row(ShardTable.RECORDS, recordKey).accept(prefetcher);
+            }
+        };
+    }
+
+    private boolean isNewRecord(SortedTables.View from, byte[] recordKey) {
+        return hasChecksums && tables.checksums().isNewRecord(from, recordKey);
     }
 
     /**

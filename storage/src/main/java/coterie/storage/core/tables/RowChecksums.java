@@ -110,6 +110,19 @@ public final class RowChecksums {
         return value == null ? null : block.verify(index, key, value);
     }
 
+    /**
+     * Whether the checksums show that there is no such record, which spares a write of a new key
+     * the read of a leaf. They take a hundredth of the space of 1 KiB records, so they stay in
+     * memory for much longer. If they are wrong, the flush of that write finds the corruption.
+     */
+    boolean isNewRecord(SortedTables.View view, byte[] key) {
+        if (cache.containsKey(ChecksumCache.hash(ShardTable.RECORDS, key))) {
+            return false;
+        }
+        ChecksumBlock block = ChecksumBlock.read(view, ShardTable.RECORDS, key);
+        return !block.isPending() && block.indexOf(key) < 0;
+    }
+
     /** Begins to keep checksums. Existing rows get theirs from {@link #addToPendingRows}. */
     public void enable(long salt) throws IOException {
         commitLock.lock();

@@ -130,7 +130,7 @@ public final class Applier {
         List<AppliedUpdate> applied = new ArrayList<>(batch.size());
         int next = 0;
         try (ReadView snapshot = tables.writerView().open()) {
-            snapshot.expect(reads().ofBatch(batch));
+            snapshot.expect(reads(snapshot).ofBatch(batch));
             while (next < batch.size() && group.bytes() + retainedBytes < groupLimitBytes) {
                 switch (batch.get(next++)) {
                     case QueuedRepairChange repairChange ->
@@ -142,7 +142,7 @@ public final class Applier {
                         applied.add(apply(step, space.allows(step), snapshot));
                         // The index step has replaced the batch's announced reads with its own.
                         // Announce the rest again, or they would not be prefetched.
-                        snapshot.expect(reads().ofBatch(batch.subList(next, batch.size())));
+                        snapshot.expect(reads(snapshot).ofBatch(batch.subList(next, batch.size())));
                     }
                     case QueuedRegisterUpdate<?> update ->
                             applied.add(apply(update, space.allows(update), snapshot));
@@ -152,8 +152,8 @@ public final class Applier {
         return new AppliedBatch(applied, batch.subList(next, batch.size()));
     }
 
-    private UpdateReads reads() {
-        return new UpdateReads(partitioner, indexedBuckets);
+    private UpdateReads reads(ReadView snapshot) {
+        return new UpdateReads(snapshot, partitioner, indexedBuckets);
     }
 
     /** The updates that were applied, and those left for the next iteration. */
@@ -255,7 +255,7 @@ public final class Applier {
             indexedBuckets = newBuckets;
         }
         ChangeIndex.UpcomingKeys upcoming =
-                (keys, areStrong) -> snapshot.expect(reads().ofKeys(keys, areStrong));
+                (keys, areStrong) -> snapshot.expect(reads(snapshot).ofKeys(keys, areStrong));
         return new AppliedUpdate.AwaitingSync<>(
                 pending.listener(), changeIndex(snapshot).apply(pending.step(), upcoming));
     }
@@ -454,7 +454,7 @@ public final class Applier {
                 (key, row) -> tables.decodedMaps().decodeForUpdate(key, row, isReplaced);
         RecordLookup unsynced = group.record(recordKey);
         RecordLookup buffered = unsynced != null ? unsynced : overlays.get(recordKey, decoder);
-        return buffered != null ? buffered : snapshot.record(recordKey, decoder);
+        return buffered != null ? buffered : snapshot.recordToUpdate(recordKey, decoder);
     }
 
     private void put(

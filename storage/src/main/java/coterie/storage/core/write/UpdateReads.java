@@ -6,6 +6,7 @@ import coterie.storage.RegisterRowUpdate;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.core.memtable.UpdateQueue;
 import coterie.storage.core.memtable.UpdateQueue.Work;
+import coterie.storage.core.tables.ReadView;
 import coterie.storage.core.tables.SortedTables;
 import coterie.storage.core.tables.UpcomingReads;
 import coterie.storage.scan.ShardTable;
@@ -23,7 +24,7 @@ import java.util.stream.Stream;
  *
  * @param indexedBuckets the buckets that have a change index
  */
-record UpdateReads(Partitioner partitioner, Set<String> indexedBuckets) {
+record UpdateReads(ReadView snapshot, Partitioner partitioner, Set<String> indexedBuckets) {
 
     UpcomingReads ofBatch(List<Work> batch) {
         return UpcomingReads.of(() -> batch.stream().flatMap(this::readsOf), Function.identity());
@@ -67,7 +68,9 @@ record UpdateReads(Partitioner partitioner, Set<String> indexedBuckets) {
 
     private Consumer<SortedTables.View> readOf(Key key, boolean isStrong) {
         Consumer<SortedTables.View> read =
-                UpcomingReads.row(isStrong ? ShardTable.REGISTERS : ShardTable.RECORDS, rowOf(key));
+                isStrong
+                        ? UpcomingReads.row(ShardTable.REGISTERS, rowOf(key))
+                        : snapshot.upcomingUpdate(rowOf(key));
         return indexedBuckets.contains(key.bucket())
                 ? read.andThen(
                         UpcomingReads.row(ShardTable.CHANGES, ChangeIndexRows.byKey(key, isStrong)))

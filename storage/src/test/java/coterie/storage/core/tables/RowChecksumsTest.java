@@ -1,11 +1,14 @@
 package coterie.storage.core.tables;
 
+import static coterie.storage.scan.ShardTable.RECORDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.codec.RegisterRowCodec;
 import coterie.storage.core.runtime.StorageSettings;
+import coterie.storage.row.RecordLookup;
 import coterie.storage.scan.ShardTable;
 import coterie.storage.table.Row;
 import coterie.storage.testkit.SimulatedDisk;
@@ -21,6 +24,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares verified reads with a sorted map, before and after damage. */
 class RowChecksumsTest {
@@ -211,6 +216,64 @@ class RowChecksumsTest {
 
                     assertThat(countRejectedReads()).isGreaterThanOrEqualTo(keys.size());
                 });
+    }
+
+    private void putRecord(byte[] key) throws IOException {
+        tables.checksums().commit(transaction -> transaction.putOrRemove(RECORDS, key, key));
+    }
+
+    private RecordLookup readToUpdate(byte[] key) {
+        try (ReadView view = tables.writerView().open()) {
+            return view.recordToUpdate(key, RecordDecoder.UNCACHED);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRecordThatItsBlockLacksStopsTheFlushOfAWriteThatTookItForNew(boolean hasOtherRecord)
+            throws IOException {
+        createShard(new SplittableRandom(1));
+        if (hasOtherRecord) {
+            putRecord(key(1));
+        }
+        disk.table(RECORDS).put(key(2), new byte[1]);
+
+        assertThat(readToUpdate(key(2))).isEqualTo(RecordLookup.Missing.MISSING);
+        assertThatThrownBy(() -> putRecord(key(2))).isInstanceOf(CorruptShardException.class);
+        assertThat(disk.table(RECORDS).get(key(2))).hasSize(1);
+    }
+
+    @Test
+    void aRecordThatTheTableHasLostIsNotTakenForNew() throws IOException {
+        createShard(new SplittableRandom(1));
+        putRecord(key(1));
+        disk.loseRow(RECORDS, key(1));
+        // A restart empties the cache of checksums.
+        tables =
+                new Tables(
+                        disk.open(StorageSettings.defaults(1)).tables(), System.getLogger("test"));
+
+        assertThatThrownBy(() -> readToUpdate(key(1))).isInstanceOf(CorruptShardException.class);
+    }
+
+    @Test
+    void blocksOfRandomKeysSplitWithoutReadingTheirRows() throws IOException {
+        SplittableRandom random = new SplittableRandom(1);
+        createShard(random);
+        int splitsThatReadRows = 0;
+        int keys = 5_000;
+
+        for (int i = 0; i < keys; i++) {
+            byte[] key = ByteBuffer.allocate(Long.BYTES).putLong(random.nextLong()).array();
+            long scannedBefore = disk.scannedValues();
+            putRecord(key);
+            splitsThatReadRows +=
+                    disk.scannedValues() - scannedBefore >= ChecksumBlock.MIN_ENTRIES ? 1 : 0;
+        }
+
+        int blocks = disk.table(ShardTable.CHECKSUMS).size();
+        assertThat(blocks).isBetween(keys / ChecksumBlock.MAX_ENTRIES, keys / 24);
+        assertThat(splitsThatReadRows).isLessThan(blocks / 20);
     }
 
     @Test
